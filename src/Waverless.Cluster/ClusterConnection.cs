@@ -140,7 +140,6 @@ internal sealed class ClusterConnection : IClusterConnection
         Router = new CallRouter(Picker, calls, exchanges, new RetryBudget(time), gate, time, spans)
         {
             TakeoverTimeout = takeoverMax,
-            Formats = parts.Contexts.Formats,
         };
     }
 

@@ -429,7 +429,6 @@ internal sealed class ClusterMember : IClusterMember
                     Meter = _connection.ShardMeter,
                     Invoker = _services.Invoker,
                     IsIdle = () => _services.Warming.Gauge.Last.Active == 0,
-                    Behaviors = _services.Parts.Settings.Behaviors,
                     Metrics = new MoveMetrics(_services.Parts.Meters),
                     Members = Members,
                     Events = _services.Handover,

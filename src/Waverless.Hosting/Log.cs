@@ -100,9 +100,6 @@ internal static partial class Log
     )]
     public static partial void NoApps(ILogger logger, string path);
 
-    [LoggerMessage(4093, LogLevel.Warning, "The node starts without {Subject}: {Reason}")]
-    public static partial void StartedWithout(ILogger logger, string subject, string reason);
-
     [LoggerMessage(
         4031,
         LogLevel.Warning,

@@ -44,9 +44,7 @@ internal static class NodeFactory
         var options = services.GetRequiredService<IOptions<WaverlessOptions>>().Value;
         CheckDatabaseSettings(services, options);
         services.GetRequiredService<SettingsCheck>().CheckKeys();
-        services.GetRequiredService<MemberRuleClaim>();
         var behaviors = services.GetRequiredService<Behaviors>();
-        behaviors.Traps.SuggestLevel();
         var cluster = CreateCluster(services);
         NodeMetrics.Observe(services.GetRequiredService<IMeterFactory>());
         var engine = services.GetRequiredService<IStorageEngine>();
@@ -99,13 +97,13 @@ internal static class NodeFactory
                 Health = health,
                 Contexts = services.GetRequiredService<ContextRule>(),
                 Layouts = CreateLayouts(services, options),
-                HasFailedToLoad = services.GetRequiredService<AppStartup>().MayBeUnloaded,
+                HasFailedToLoad = services.GetRequiredService<AppStartup>().HasFailedToLoad,
                 History = CreateHistory(services, options),
                 SharedHistory = cluster?.Database?.Failures is { } failures
                     ? new(failures, options.HistoryBytesMax, options.HistoryRetention)
                     : null,
                 EraseHistories = (app, key, ct) =>
-                    services.GetRequiredService<IHistoryEraser>().EraseAsync(app, key, ct),
+                    new HistoryEraser(services).EraseAsync(app, key, ct),
                 Usage = new ProcessUsage(time).Read,
                 ProcessLoad = new ProcessMeter(time).Read,
                 OpenOnDemand = () =>
@@ -114,8 +112,11 @@ internal static class NodeFactory
                 {
                     NodeId = cluster?.Self.Value ?? 1,
                     Behaviors = behaviors,
+                    ChangeLogRetention = options.ChangeLogRetention ?? TimeSpan.FromDays(7),
                     Memory = memory,
-                    Kv = LevelLimits.OfNode(behaviors, engine.As<IRepartitionable>() is not null),
+                    Kv = engine.As<IRepartitionable>() is null
+                        ? NodeLimits.OfBatches
+                        : NodeLimits.OfBuiltInEngines,
                     BacklogSoftMax = options.BacklogMax,
                     BacklogPerKeyMax = options.BacklogPerKeyMax,
                     // Functions copy their payloads, for example into strings of twice the size.
@@ -176,7 +177,6 @@ internal static class NodeFactory
     /// <remarks>The container disposes its services in the reverse order of their creation.</remarks>
     public static void Prepare(IServiceProvider services)
     {
-        services.GetRequiredService<MemberRuleClaim>();
         services.GetRequiredService<ClusterSetup>();
         services.GetRequiredService<ISharedDatabase>().Prepare();
         services.GetRequiredService<IStorageEngine>();
@@ -198,7 +198,8 @@ internal static class NodeFactory
     // The other process stops in real time, also if this host has a test clock.
     private static FolderWait CreateFolderWait(IServiceProvider services) =>
         new(
-            services.GetRequiredService<Behaviors>().DataFolderLockTimeout,
+            services.GetRequiredService<IOptions<WaverlessOptions>>().Value.DataFolderLockTimeout
+                ?? TimeSpan.FromSeconds(100),
             TimeProvider.System,
             services.GetRequiredService<NodeLoggers>().CreateLogger<RocksDbStorageEngine>(),
             services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default
@@ -214,10 +215,10 @@ internal static class NodeFactory
             return;
         }
 
-        const string Advice =
-            "Call UsePostgres() of the package Waverless.Storage.Postgres, or remove the setting";
-        var trap = $"'{setting}' is set, but this host does not keep its data in PostgreSQL.";
-        services.GetRequiredService<IStartupRules>().RejectStore(trap, Advice);
+        throw new ClusterSetupException(
+            $"'{setting}' is set, but this host does not keep its data in PostgreSQL. Call UsePostgres() of "
+                + "the package Waverless.Storage.Postgres, or remove the setting."
+        );
     }
 
     /// <summary>Returns the settings and services of the cluster. Null for a single node.</summary>
@@ -299,9 +300,7 @@ internal static class NodeFactory
             database.SourceOf() with
             {
                 Health = services.GetRequiredService<BackgroundHealth>(),
-                KeptFolder = services.GetRequiredService<Behaviors>().KeepLocalCopies
-                    ? services.GetRequiredService<NodeFolders>().KeptStore
-                    : null,
+                KeptFolder = services.GetRequiredService<NodeFolders>().KeptStore,
             }
         );
     }
@@ -310,7 +309,12 @@ internal static class NodeFactory
     {
         var options = services.GetRequiredService<IOptions<WaverlessOptions>>().Value;
         var folders = services.GetRequiredService<NodeFolders>();
-        var limits = LevelLimits.OfStorage(services.GetRequiredService<Behaviors>());
+        var limits = new StorageLimits
+        {
+            Kv = NodeLimits.OfBatches,
+            ChangeLogBytesMax = options.ChangeLogBytesMax,
+            HasChangeLogRetention = options.ChangeLogRetention is not null,
+        };
         return options.DataFolder is null && services.GetService<ISharedDatabase>() is null
             ? new MemoryStorageEngine(limits)
             : new RocksDbStorageEngine(

@@ -15,7 +15,7 @@ internal sealed record NodeProbe
     /// <summary>Observer that is notified of the node's invocations and events.</summary>
     public required IInvocationObserver Observer { get; init; }
 
-    /// <summary>Receives each workflow that fails or gets stuck, from level 1.3.</summary>
+    /// <summary>Receives each workflow that fails or gets stuck.</summary>
     public Action<Workflow>? WorkflowFailed { get; init; }
 
     /// <summary>

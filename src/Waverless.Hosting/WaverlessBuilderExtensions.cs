@@ -288,10 +288,6 @@ public static class WaverlessBuilderExtensions
     {
         ArgumentException.ThrowIfNullOrEmpty(version);
         ArgumentNullException.ThrowIfNull(builder);
-        if (BehaviorSettings.LevelOf(version) >= DefaultsLevel.V12)
-        {
-            InjectedServices.AddUnkeyed(builder.Services, BehaviorSettings.LevelOf(version));
-        }
 
         return builder.Configure(options => options.Defaults = version);
     }

@@ -53,7 +53,7 @@ public sealed class WaverlessOptions
     /// How long a starting host waits for another process to release the <see cref="DataFolder"/>. Zero
     /// fails at once.
     /// </summary>
-    /// <value>Default: null, which means 100 seconds with <c>Defaults</c> 1.2, and otherwise zero.</value>
+    /// <value>Default: null, which means 100 seconds.</value>
     public TimeSpan? DataFolderLockTimeout { get; set; }
 
     /// <summary>The failures that an acknowledged commit survives.</summary>
@@ -173,13 +173,16 @@ public sealed class WaverlessOptions
     /// Maximum size in bytes of a partition's change log, which contains the earlier values of keys.
     /// </summary>
     /// <value>
-    /// At least 1 MiB. Default: 16 MiB with the defaults of 1.2. Otherwise, the partition's quota if it has
-    /// one, but at least 16 MiB.
+    /// At least 1 MiB. Default: null, which means 16 MiB. A partition from before version 2.0.0 is instead
+    /// limited only by its quota.
     /// </value>
     public long? ChangeLogBytesMax { get; set; }
 
     /// <summary>Time for which the change log keeps a commit.</summary>
-    /// <value>From 1 s to 10 years. Default: 7 days with the defaults of 1.2, otherwise no limit.</value>
+    /// <value>
+    /// From 1 s to 10 years. Default: null, which means 7 days, and no limit for a partition from before
+    /// version 2.0.0.
+    /// </value>
     public TimeSpan? ChangeLogRetention { get; set; }
 
     /// <summary>
@@ -230,8 +233,7 @@ public sealed class WaverlessOptions
     /// Maximum size in bytes of the temporary files of running WebAssembly functions, which are in memory.
     /// </summary>
     /// <value>
-    /// 0 or more. Default: null, which allows an eighth of the memory of the container or machine.
-    /// Confined apps, and all apps with the defaults of 1.2, use their share of the memory instead.
+    /// 0 or more. Default: null, which limits the files of an app only by its share of the memory.
     /// </value>
     public long? WasmTempBytesMax { get; set; }
 

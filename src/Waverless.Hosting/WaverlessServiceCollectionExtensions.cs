@@ -82,7 +82,6 @@ public static class WaverlessServiceCollectionExtensions
         services.AddWaverless();
         services.Configure<WaverlessOptions>(options => options.Read(configuration));
         services.AddSingleton(new SettingsSection(configuration));
-        InjectedServices.AddUnkeyed(services, configuration);
         Sources(services).Add(configuration.GetSection("Apps"));
         return services;
     }
@@ -116,7 +115,6 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton(provider =>
             BehaviorSettings.Resolve(Options(provider), provider.GetRequiredService<NodeLoggers>())
         );
-        services.AddSingleton<MemberRuleClaim>();
 
         services.AddSingleton<HostResults>();
         services.AddSingleton(ContextServices.CreateRule);
@@ -177,7 +175,15 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton(provider =>
             provider.GetRequiredService<DeferredStart>().Node = NodeFactory.Create(provider)
         );
-        HostAdapters.AddTo(services);
+        services.AddSingleton(new HostJson());
+        services.AddSingleton<IFunctionInvoker>(provider =>
+            provider
+                .GetRequiredService<NodeSource>()
+                .Select<INodeInvoker>(
+                    node => new AuthorizingInvoker(node.Invoker, provider),
+                    inner => new DeferredInvoker(inner)
+                )
+        );
         services.AddSingleton(provider =>
             provider
                 .GetRequiredService<NodeSource>()
@@ -351,13 +357,10 @@ public static class WaverlessServiceCollectionExtensions
 
         services.AddSingleton(provider => new AppStartup(
             provider.GetRequiredService<AppSources>(),
-            provider.GetRequiredService<Behaviors>(),
-            provider.GetRequiredService<IStartupRules>(),
             provider.GetRequiredService<NodeFolders>(),
             ContentRoot(provider),
             provider.GetRequiredService<IOptions<WaverlessOptions>>().Value.Packages,
             provider.GetRequiredService<AppProblems>(),
-            provider.GetRequiredService<BackgroundHealth>(),
             provider.GetRequiredService<ILogger<AppStartup>>()
         )
         {
@@ -370,9 +373,7 @@ public static class WaverlessServiceCollectionExtensions
     private static void AddRuntimes(IServiceCollection services)
     {
         services.AddSingleton<IFunctionRuntime>(provider => new ManagedRuntime(
-            provider
-                .GetRequiredService<AppSources>()
-                .FunctionsFor(provider.GetRequiredService<Behaviors>()),
+            provider.GetRequiredService<AppSources>().MarkTenantKeys(),
             provider,
             NodeClock.Of(provider),
             provider.GetRequiredService<ILogger<ManagedRuntime>>()
@@ -390,9 +391,8 @@ public static class WaverlessServiceCollectionExtensions
         )
         {
             IsStrict = package =>
-                provider.GetRequiredService<Behaviors>().StrictStartup
-                && provider.GetRequiredService<AppStartup>().BuiltInHashOf(package.Manifest.Name)
-                    == package.ContentHash,
+                provider.GetRequiredService<AppStartup>().BuiltInHashOf(package.Manifest.Name)
+                == package.ContentHash,
             Services = provider,
         });
         services.AddSingleton(new HttpSenders());

@@ -5,7 +5,7 @@ using Waverless.Workflows;
 namespace Waverless.Testing;
 
 /// <summary>
-/// Thrown when events have failed and will not be retried or, at level 1.3, when workflows have failed or
+/// Thrown when events have failed and will not be retried, or when workflows have failed or
 /// need attention. Each failure is reported once, so the test can continue after it has caught the exception.
 /// </summary>
 public sealed class FailedEventsException : Exception

@@ -259,7 +259,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     /// </summary>
     /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="FailedEventsException">
-    /// An event failed and will not be retried. At level 1.3, also if a workflow failed or needs attention.
+    /// An event failed and will not be retried, or a workflow failed or needs attention.
     /// </exception>
     /// <exception cref="TimeoutException">
     /// The node was still busy after <see cref="WaverlessTestOptions.Timeout"/>.
@@ -369,7 +369,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, _node.Stopping);
         var running = _node.Invoker.InvokeAsync(request, either.Token).AsTask();
         var result = await _idle.WithTimeoutAsync(running, ct);
-        return result.Head?.Blob is { } blob && Services.GetRequiredService<Behaviors>().StrictCalls
+        return result.Head?.Blob is { } blob
             ? await blob.AddContentAsync(result, _node.StoredKeys(blob.App), int.MaxValue, ct)
             : result;
     }
@@ -385,7 +385,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     private InvocationRequest ToRequest(string function, object? input, ClaimsPrincipal? user)
     {
         var target = CallTarget.Parse(function);
-        Losses.Report(
+        LossPolicy.RefuseStale.Report(
             ITypedApp.Of(_node.Catalog.Current, target.Address)?.FindLoss(target.Address, input)
         );
         return target.ToRequest(_node.Catalog.Current, ToPayload(target.Address, input), user);
@@ -406,7 +406,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     {
         var catalog = _node.Catalog.Current;
         var type = _session.Recorder.Json.TypeOf(function, value.GetType());
-        var json = _session.Recorder.Json.Write(function, value, Losses);
+        var json = _session.Recorder.Json.Write(function, value);
         PayloadReceiver.Of(catalog, function).DemandMatch(new(value, type), json);
         return Payload.From(
             ScriptPeer.Of(catalog, function).Write(json, value, type),
@@ -414,12 +414,8 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         );
     }
 
-    private LossPolicy Losses => Services.GetRequiredService<Behaviors>().Losses;
-
-    private sealed class TestInvoker(WaverlessTestHost host) : IFunctionInvoker, IHasLossPolicy
+    private sealed class TestInvoker(WaverlessTestHost host) : IFunctionInvoker
     {
-        public LossPolicy Losses => host.Losses;
-
         public async ValueTask<InvocationResult> InvokeAsync(
             InvocationRequest request,
             CancellationToken ct = default

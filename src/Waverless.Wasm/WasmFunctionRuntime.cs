@@ -31,7 +31,6 @@ internal sealed class WasmFunctionRuntime : ISandboxRuntime, IDisposable
     private readonly TimeProvider _time;
     private readonly ILogger<WasmFunctionRuntime> _logger;
     private readonly ByteBudget _tempSpace;
-    private readonly ByteBudget? _uncountedTempSpace;
     private readonly HostEngines _engines;
 
     /// <summary>Creates the runtime. No engine is created yet.</summary>
@@ -49,7 +48,6 @@ internal sealed class WasmFunctionRuntime : ISandboxRuntime, IDisposable
         _options = options;
         _time = time;
         _tempSpace = options.TempBytesMax is { } bytes ? new(bytes) : ByteBudget.OfMemory(1);
-        _uncountedTempSpace = options.TempBytesMax is null ? ByteBudget.OfMemory(0.125) : null;
         _logger = logger;
         _engines = new(options, time, logger);
         Compilations = new(time, logger);
@@ -165,7 +163,6 @@ internal sealed class WasmFunctionRuntime : ISandboxRuntime, IDisposable
                     {
                         Services = Services,
                         TempSpace = _tempSpace,
-                        UncountedTempSpace = _uncountedTempSpace,
                     },
             }.Load(canCompile);
             if (loaded is not null)

@@ -43,8 +43,7 @@ public sealed class WasmOptions
     /// in memory. An invocation that needs more fails as overloaded.
     /// </summary>
     /// <value>
-    /// Default: null, which allows an eighth of the memory of the container or machine.
-    /// Confined apps, and all apps with the defaults of 1.2, use their share of the memory instead.
+    /// Default: null, which limits the files of an app only by its share of the memory.
     /// </value>
     public long? TempBytesMax { get; set; }
 

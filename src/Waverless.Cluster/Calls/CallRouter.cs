@@ -29,8 +29,6 @@ internal sealed class CallRouter(
     /// <inheritdoc cref="OwnerClient.TakeoverTimeout"/>
     public TimeSpan TakeoverTimeout { get; init; }
 
-    public required FormatGate Formats { get; init; }
-
     public CallPlace PlaceOf(DeployedFunction function, in CallRoute route)
     {
         if (route.IsExchange)
@@ -140,11 +138,6 @@ internal sealed class CallRouter(
         CancellationToken ct
     )
     {
-        if (Formats.FindError(request.Baggage) is { } error)
-        {
-            return new(InvocationResult.Fail(InvocationStatus.Unavailable, error));
-        }
-
         var trace = request.Trace ?? Activity.Current?.Context ?? default;
         if (
             place.Node is not { } node

@@ -131,13 +131,9 @@ internal static class EventCodec
     }
 
     /// <summary>Encodes the settings that apply to a failure of a function.</summary>
-    public static FailureRule RuleOf(
-        FunctionManifest function,
-        InvocationStatus failure,
-        Behaviors behaviors
-    )
+    public static FailureRule RuleOf(FunctionManifest function, InvocationStatus failure)
     {
-        var rule = function.Retry.Of(ErrorClasses.Of(failure), behaviors.FailFastOnTooLarge);
+        var rule = function.Retry.Of(ErrorClasses.Of(failure));
         var wire = new FailureRule { Parks = function.OnPoison == PoisonPolicy.Park };
         if (rule.Attempts is { } attempts)
         {

@@ -271,7 +271,7 @@ internal sealed class EventRequests(
     {
         try
         {
-            if (pending.Job is { Caller: null } tag && jobs.Records.Rules.AwaitsCancelled)
+            if (pending.Job is { Caller: null } tag)
             {
                 var job = new JobId(tag.Key, new(wire.App, (int)wire.Partition));
                 pending.Run = await jobs.BeginRemoteAsync(job, caller.Token);
@@ -329,11 +329,7 @@ internal sealed class EventRequests(
                     reply.StackTrace = trace;
                 }
 
-                reply.Rule = EventCodec.RuleOf(
-                    function.Manifest,
-                    result.Status,
-                    parts.Settings.Behaviors
-                );
+                reply.Rule = EventCodec.RuleOf(function.Manifest, result.Status);
             }
 
             if (value is not null)

@@ -25,13 +25,12 @@ internal sealed class ShardPreloading
     private readonly Action _wake;
     private readonly ShardFollower? _follower;
     private volatile bool _isStopping;
-    private volatile bool _isStarting;
+    private volatile bool _isStarting = true;
     private TimeSpan? _readySince;
 
     public ShardPreloading(LeaseParts parts, ShardPlacement placement, Action wake)
     {
         (_parts, _placement, _wake) = (parts, placement, wake);
-        _isStarting = parts.Behaviors.GradualUpdates;
         _follower = parts.Database.Log.Replicas is null ? null : new(parts, wake);
         Offers = new(parts);
     }
@@ -76,7 +75,7 @@ internal sealed class ShardPreloading
 
         NodeId? NextOwnerOf(int shard) =>
             !_isStopping && plan?.OwnerOf(shard) is { } next && next != roster.Self.Id ? next
-            : _placement.Handover.FindStandby(roster) is { } standby ? standby.Id
+            : IsolatedHandover.FindStandby(roster) is { } standby ? standby.Id
             : _isStopping || _parts.Database.HasFollowers || plan?.IsDeferred(shard) == true
                 ? _placement.PlanWithoutSelf()?.OwnerOf(shard)
             : null;

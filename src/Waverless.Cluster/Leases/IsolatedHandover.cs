@@ -11,7 +11,7 @@ namespace Waverless.Cluster.Leases;
 /// Only the requests distinguish it from a misconfigured host. The shards therefore move only if requests
 /// have reached the new host and no longer reach the owner, which then stands by itself.
 /// </remarks>
-internal sealed class IsolatedHandover(LeaseParts parts, IStandbyRule standby)
+internal sealed class IsolatedHandover(LeaseParts parts)
 {
     /// <summary>Time after which a new host stops standing by.</summary>
     private static readonly TimeSpan StandbyTimeout = TimeSpan.FromMinutes(10);
@@ -43,8 +43,8 @@ internal sealed class IsolatedHandover(LeaseParts parts, IStandbyRule standby)
     public bool IsUploaded(string app) => _uploaded.Contains(app);
 
     /// <summary>Returns the node that may become the <see cref="Successor"/>, or null.</summary>
-    public RosterNode? FindStandby(Roster roster) =>
-        standby.CandidatesIn(roster).LastOrDefault(node => !node.Registration.IsLeaving);
+    public static RosterNode? FindStandby(Roster roster) =>
+        CandidatesIn(roster).LastOrDefault(node => !node.Registration.IsLeaving);
 
     /// <summary>Applies a new view. Returns the admission, which is changed if this node stands by.</summary>
     public NodeAdmission Step(Roster roster, NodeAdmission admission, bool isLoading)
@@ -86,16 +86,22 @@ internal sealed class IsolatedHandover(LeaseParts parts, IStandbyRule standby)
             return false;
         }
 
-        return standby.TryStandBy();
+        return true;
     }
+
+    /// <summary>Returns the live nodes that are cut off from this node, if it is the only owner.</summary>
+    private static IEnumerable<RosterNode> CandidatesIn(Roster roster) =>
+        roster.Connected is [var only] && only == roster.Self
+            ? roster.Nodes.Where(node =>
+                node is { IsLive: true, IsOwner: false } && node.IsCutFrom(only)
+            )
+            : [];
 
     private void FindSuccessor(Roster roster)
     {
         var successor =
             roster.Self.IsOwner
-            && standby
-                .CandidatesIn(roster)
-                .LastOrDefault(node => node.Host is { WantsShards: true })
+            && CandidatesIn(roster).LastOrDefault(node => node.Host is { WantsShards: true })
                 is { } waiting
             && HasPassed(_usedAt, parts.IsIdle() ? IdleDelay : BusyDelay)
                 ? waiting

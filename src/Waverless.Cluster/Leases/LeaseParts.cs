@@ -47,8 +47,6 @@ internal sealed record LeaseParts
     /// <summary>Returns whether no function is running.</summary>
     public required Func<bool> IsIdle { get; init; }
 
-    public required Behaviors Behaviors { get; init; }
-
     public required MoveMetrics Metrics { get; init; }
 
     public required SwimMembership Members { get; init; }

@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Cluster.Balancing;
-using Waverless.Cluster.Compatibility;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Placement;
 using Waverless.Cluster.Updates;
@@ -33,7 +32,7 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
 
     public NodeAdmission Admission => _admission;
 
-    public IsolatedHandover Handover { get; } = new(parts, NoStandby.Select(parts.Behaviors));
+    public IsolatedHandover Handover { get; } = new(parts);
 
     /// <summary>Whether other nodes may give shards to this node.</summary>
     public bool IsReady => parts.IsReady && _admission.IsAdmitted;
@@ -80,7 +79,7 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
                 Load = _balancer?.Report,
                 Pins = _balancer?.Pins,
                 Following = following,
-                UpdatesGradually = parts.Behaviors.GradualUpdates,
+                UpdatesGradually = true,
             }
         );
         return _details = details.AsSpan().SequenceEqual(_details) ? _details : details;

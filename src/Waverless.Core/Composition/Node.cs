@@ -227,7 +227,7 @@ internal sealed class Node : IAsyncDisposable
                 Locks,
                 _writes.Blobs,
                 Readiness,
-                readsBlobs: Commits.Behaviors.CompleteReads && name != PartitionId.MetadataApp
+                readsBlobs: name != PartitionId.MetadataApp
             )
             {
                 Entities = _node.Parts.Entities.Of(name),
@@ -350,7 +350,7 @@ internal sealed class Node : IAsyncDisposable
 
         await StopAsync(new CancellationToken(canceled: true));
         _timers.Deadlines.Dispose();
-        _timers.Sets?.Dispose();
+        _timers.Sets.Dispose();
         Clock.Dispose();
         Execution.Stalls.Dispose();
         Events.Dispose();

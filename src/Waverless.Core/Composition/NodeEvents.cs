@@ -19,22 +19,15 @@ internal sealed class NodeEvents
             parts.Time,
             settings.JobRetention,
             node.Catalog,
-            EarlierJobRules.Adapt(
-                new JobRules(node.Catalog, settings.Kv, settings.JobRetention),
-                settings.Behaviors
-            ),
+            new JobRules(node.Catalog, settings.Kv),
             new JobRecorder(node.Catalog, settings.Kv, settings.NodeId)
         );
-        var rules = EarlierEventRules.Adapt(new EventRules(), settings.Behaviors);
         Retries = new RetryPolicy(
             settings.AttemptsMax,
             settings.FirstRetryDelay,
             settings.MaxRetryDelay,
             new Random(parts.Random.Next())
-        )
-        {
-            Rules = rules,
-        };
+        );
         var metrics = new EventMetrics(parts.Meters, parts.Labels);
         Parts = new EventParts
         {
@@ -50,7 +43,6 @@ internal sealed class NodeEvents
             Backlog = node.Backlog,
             Rules = node.Rules,
             Limiter = node.Limiter,
-            EventRules = rules,
             Cascades = node.Cascades,
             Time = parts.Time,
             Tasks = node.Tasks,
@@ -97,7 +89,7 @@ internal sealed class NodeEvents
             Functions,
             settings.BacklogPerKeyMax ?? settings.BacklogSoftMax
         );
-        node.Backlog.CountShared = settings.Behaviors.SharedBacklog ? null : Quotas.CountShared;
+        node.Backlog.CountShared = Quotas.CountShared;
         new QueueMetrics(Parts, Functions, parts.Labels).Observe(parts.Meters);
         Isolation = new(node.Tasks, Functions, Queues.FlushAsync);
         Handover = new PartitionHandover(Parts, Queues, Isolation);
@@ -106,7 +98,7 @@ internal sealed class NodeEvents
             Functions.Parked,
             Queues.Keeper,
             node.Readiness,
-            UncheckedReplays.Adapt(new JobReplays(Jobs, engine), settings.Behaviors)
+            new JobReplays(Jobs, engine)
         );
     }
 

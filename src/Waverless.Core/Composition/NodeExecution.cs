@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Compatibility;
+using Waverless.Entities.Storing;
 using Waverless.Events;
 using Waverless.History;
 using Waverless.Invocations;
@@ -7,6 +8,7 @@ using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Runtime.Managed;
 using Waverless.Splitting;
 using Waverless.Tenancy;
 using Waverless.Transactions;
@@ -36,7 +38,7 @@ internal sealed class NodeExecution
         _runtimes = parts.Runtimes.OfType<IOverdueSource>();
         var router = node.Connection?.Router;
         Finder = new FunctionFinder(node.Catalog);
-        CallPlugins.AddTo(node.Catalog.Plugins, parts.Settings.Behaviors);
+        node.Catalog.Plugins.Add(new DryRunCalls());
         var time = parts.Time;
         var threads = parts.Threads;
         var deadlocks = writes.Locks.Deadlocks;
@@ -44,10 +46,7 @@ internal sealed class NodeExecution
         Listeners = CreateListeners(node);
         Workflows = new(parts.Meters, parts.Labels, parts.Loggers);
         Budget = new PayloadBudget(parts.Settings.BufferedBytesMax, parts.Meters);
-        Contention = new Contention(writes.Locks, Ids, metrics, time, parts.Delays)
-        {
-            LimitsCommitRight = parts.Settings.Behaviors.LongTransactions,
-        };
+        Contention = new Contention(writes.Locks, Ids, metrics, time, parts.Delays);
         metrics.Observe(writes.Locks, Contention.CommitRights, Contention.Hot);
         Hosts = CreateHosts(node, events, writes, splits);
         var limiter = new CallLimiter(node.Limiter, deadlocks, node.Catalog, time);
@@ -67,10 +66,7 @@ internal sealed class NodeExecution
             threads,
             router,
             node.BootId
-        )
-        {
-            IsStrict = parts.Settings.Behaviors.StrictCalls,
-        };
+        );
         Replays = new ReplayCalls(attempts, starter, time, Finder, node.Readiness);
         var admission = new CallAdmission(
             attempts,
@@ -85,8 +81,6 @@ internal sealed class NodeExecution
         Invoker = new FunctionInvoker(Finder, admission, node.Readiness, router)
         {
             Time = node.Parts.Delays,
-            Losses = parts.Settings.Behaviors.Losses,
-            UsesHostJson = node.Parts.Settings.Behaviors.UseHostJson,
             Contexts = parts.Contexts,
             AnswerCall = parts.AnswerCall,
             Activity = parts.Activity,
@@ -213,7 +207,12 @@ internal sealed class NodeExecution
         // The first interceptor is the outermost one.
         plugins.Add(new TenantRunCheck(), new EvictableRuns());
         plugins.Add(new SplitExpansion(parts.Threads.Slots), new SplitInterceptor(splits), splits);
-        RunPlugins.AddTo(plugins, parts.Settings.Behaviors, writes.Commits.Limits);
+        plugins.Add(
+            new ManagedBatches(),
+            new BlobReads(),
+            new MergingScanRouter(),
+            new FormerKeyMarker()
+        );
         if (parts.Middleware is { } middleware)
         {
             plugins.Add(middleware);
@@ -225,8 +224,6 @@ internal sealed class NodeExecution
             Contention = Contention,
             Listeners = Listeners,
             Waiter = new(parts.Threads),
-            Transactions = RunPlugins.TransactionsOf(writes.Commits, parts.Settings.Behaviors),
-            Batches = RunPlugins.BatchesOf(parts.Settings.Behaviors),
         };
 
         // Functions call functions, so the calls are created after the hosts.
@@ -261,8 +258,6 @@ internal sealed class NodeExecution
                 Shared = shared,
                 Erasures = new(Ids.Next),
                 Lockouts = node.Rules.Lockouts,
-                RecordsContext = parts.Settings.Behaviors.PropagateContext,
-                RecordsKeys = parts.Settings.Behaviors.EraseHistory,
             };
             history = new InvocationHistory(store, queue)
             {

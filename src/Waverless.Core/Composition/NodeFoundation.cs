@@ -18,7 +18,7 @@ internal sealed class NodeFoundation
     {
         var (settings, delays) = (local.Settings, local.Delays);
         (LocalEngine, Stopping) = (local.Engine, stopping);
-        Catalog = new() { HidesInheritedKeys = settings.Behaviors.PropagateContext };
+        Catalog = new();
         Catalog.Plugins.Add([.. local.Plugins]);
         Catalog.Plugins.Add(TenantPlugins.Of(local.Contexts.Tenants, LocalEngine));
         Rules = new FlowRules(Catalog, settings.Weights) { IsLoaded = false };
@@ -71,7 +71,6 @@ internal sealed class NodeFoundation
                 Loggers = local.Loggers,
                 BootId = bootId,
                 IsClockFrozen = local.Activity is not null,
-                Behaviors = settings.Behaviors,
             }
         );
     }

@@ -142,5 +142,5 @@ internal sealed record NodeParts
     public EntityCatalog Entities { get; init; } = new();
 
     /// <summary>Decides which context new work gets.</summary>
-    public ContextRule Contexts { get; init; } = new(new());
+    public ContextRule Contexts { get; init; } = new();
 }

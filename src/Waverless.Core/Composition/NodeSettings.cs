@@ -18,6 +18,9 @@ internal sealed record NodeSettings
 
     public Behaviors Behaviors { get; init; } = new();
 
+    /// <summary>Time for which the change log keeps a commit. Null for no limit.</summary>
+    public TimeSpan? ChangeLogRetention { get; init; }
+
     public MemoryBudget Memory { get; init; } = MemoryBudget.Default;
 
     public KvLimits Kv { get; init; } = new();

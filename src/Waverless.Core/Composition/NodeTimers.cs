@@ -39,7 +39,7 @@ internal sealed class NodeTimers
         Setup = new TimerSetup(deadlines);
         Missing = new MissingFunctions(deadlines, Deadlines.Unreadable);
         Clock = new ClockGuard(deadlines);
-        Sets = parts.Settings.Behaviors.DeleteUnusedSets ? new(node, events.Queues) : null;
+        Sets = new(node, events.Queues);
         node.Rules.Resumed += Setup.OnResumed;
         node.RuleStore.Loaded += Deadlines.OnRulesLoaded;
     }
@@ -55,7 +55,7 @@ internal sealed class NodeTimers
     public ClockGuard Clock { get; }
 
     /// <summary>Null if unused sets of keys are kept.</summary>
-    public SetCleanup? Sets { get; }
+    public SetCleanup Sets { get; }
 
     /// <summary>Called when the functions of an app or the owner of its data have changed.</summary>
     public void OnAppChanged(string app)

@@ -96,7 +96,6 @@ internal sealed class NodeWrites
             Commits,
             Collector,
             node.Tasks,
-            PartialErasure.Adapt(new FullErasure(), settings.Behaviors),
             isBuiltIn,
             app => IsLayoutStableAsync(node, app)
         )
@@ -105,7 +104,7 @@ internal sealed class NodeWrites
             EraseHistories = parts.EraseHistories,
         };
         Expiry =
-            isBuiltIn && settings.Behaviors.ChangeLogRetention is { } retention
+            isBuiltIn && settings.ChangeLogRetention is { } retention
                 ? new ChangeLogExpiry(Commits, node.Tasks, node.Readiness, retention)
                 : null;
     }

@@ -261,10 +261,6 @@ internal sealed class RowDelivery(OutboxDatabase database, StoreRecords records,
                 return new(row, null, "The row is damaged, or needs a later version of Waverless.");
             }
 
-            message = message with
-            {
-                Sender = new(commits.Contexts.WithFormat(message.Sender!.Value)),
-            };
             message = commits
                 .Binder.Bind(commits.Catalog, row.App, new(), new() { Messages = [message] })
                 .Messages![0];

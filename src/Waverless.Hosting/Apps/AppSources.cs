@@ -44,27 +44,25 @@ internal sealed class AppSources
     /// <summary>Null if the host has no tenants.</summary>
     public TenantSettings? Tenants { get; set; }
 
-    /// <summary>Returns the functions with the attributes that apply in a host.</summary>
-    public List<FunctionRegistration> FunctionsFor(Behaviors behaviors) =>
-        Functions.ConvertAll(function =>
+    /// <summary>Returns the functions, after marking the partition keys that are tenants.</summary>
+    public List<FunctionRegistration> MarkTenantKeys()
+    {
+        foreach (var function in Functions)
         {
-            var applied = function.For(behaviors);
-            applied
+            function
                 .Declaration
                 .Partition
                 ?.IsTenant =
-                    Tenants?.Excluded.Contains(applied.Address.App) == false
-                    && applied.Manifest.Tenants != TenantMode.Across;
-            applied.Declaration.Partition?.Behaviors = behaviors;
-            return applied;
-        });
+                    Tenants?.Excluded.Contains(function.Address.App) == false
+                    && function.Manifest.Tenants != TenantMode.Across;
+        }
+
+        return [.. Functions];
+    }
 
     /// <summary>Returns a .NET function as the node runs it. Null if the host has not added it.</summary>
     public ManagedFunction? FindBound(FunctionAddress address, IServiceProvider services) =>
-        Functions
-            .Find(one => one.Address == address)
-            ?.For(services.GetRequiredService<Behaviors>())
-            .Bind(KnownServices.Of(services));
+        Functions.Find(one => one.Address == address)?.Bind(KnownServices.Of(services));
 
     public List<string> FullPathsIn(string contentRoot) =>
         [.. Paths.Select(path => Path.GetFullPath(path, contentRoot)).Distinct()];

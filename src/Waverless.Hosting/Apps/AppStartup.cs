@@ -15,13 +15,10 @@ namespace Waverless.Hosting;
 /// </summary>
 internal sealed class AppStartup(
     AppSources sources,
-    Behaviors behaviors,
-    IStartupRules rules,
     NodeFolders folders,
     string contentRoot,
     PackageLimits limits,
     AppProblems problems,
-    BackgroundHealth health,
     ILogger<AppStartup> logger
 )
 {
@@ -29,11 +26,9 @@ internal sealed class AppStartup(
     private const int LoggedApps = 100;
 
     private readonly Dictionary<string, AppPackage> _builtIn = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _unreadRemovals = new(StringComparer.Ordinal);
 
     // An empty path can be a volume that is not mounted, so a missing app does not prove a change.
     private bool _hasEmptyPath;
-    private bool _hasUnreadPath;
 
     /// <inheritdoc cref="WaverlessOptions.CodeVersion"/>
     public string? CodeVersion { get; init; }
@@ -54,9 +49,8 @@ internal sealed class AppStartup(
     /// </summary>
     public AppPackage? BuiltInOf(string app) => _builtIn.GetValueOrDefault(app);
 
-    /// <summary>Returns whether an app has failed to load, or can be in an inaccessible folder.</summary>
-    public bool MayBeUnloaded(string app) =>
-        problems.Contains(app) || (_hasUnreadPath && !_builtIn.ContainsKey(app));
+    /// <summary>Returns whether an app has failed to load.</summary>
+    public bool HasFailedToLoad(string app) => problems.Contains(app);
 
     /// <summary>
     /// Deploys all apps. If an uploaded version is rejected, the rejection is logged and the host's
@@ -74,14 +68,10 @@ internal sealed class AppStartup(
     {
         FindBuiltIn();
         deployer.Loader.Confinements.BuiltInHashOf = BuiltInHashOf;
-        foreach (var (app, removal) in folders.Removals.Load(rules.OnUnreadable(SkipRemoval)))
+        foreach (var (app, removal) in folders.Removals.Load())
         {
             catalog.SetRemoval(app, removal);
-            if (
-                removal.Phase == RemovalPhase.Kept
-                && _builtIn.ContainsKey(app)
-                && !_unreadRemovals.Contains(app)
-            )
+            if (removal.Phase == RemovalPhase.Kept && _builtIn.ContainsKey(app))
             {
                 folders.Removals.End(app, removal, logger);
             }
@@ -136,24 +126,6 @@ internal sealed class AppStartup(
                 ]
             );
         }
-    }
-
-    private void SkipPath(string path, string reason)
-    {
-        _hasUnreadPath = true;
-        ReportUnread($"'{path}'", reason);
-    }
-
-    private void SkipRemoval(string app, string reason)
-    {
-        _unreadRemovals.Add(app);
-        ReportUnread($"the state of app '{app}'", reason);
-    }
-
-    private void ReportUnread(string subject, string reason)
-    {
-        Log.StartedWithout(logger, subject, reason);
-        health.GiveUp(HostWork.StartupRead, subject, $"{reason} Then restart the host.");
     }
 
     private static void ThrowIfAny(List<AppRejectedException> rejections)
@@ -215,12 +187,11 @@ internal sealed class AppStartup(
         var paths = sources.FullPathsIn(contentRoot);
         var packages = ManagedApps
             .ToPackages(
-                sources.FunctionsFor(behaviors),
+                sources.MarkTenantKeys(),
                 sources.Shares,
                 sources.Settings,
                 sources.Rules,
-                sources.Tenants,
-                behaviors.KeepKeySpellings
+                sources.Tenants
             )
             .Select(package =>
                 package.WithCode(CodeVersion is { Length: > 0 } set ? set : ProgramVersion.Current)
@@ -246,7 +217,7 @@ internal sealed class AppStartup(
     /// </summary>
     private IReadOnlyList<AppPackage> FindIn(string path)
     {
-        var found = AppFinder.FindAny(path, limits, isRestored: true, rules.OnUnreadable(SkipPath));
+        var found = AppFinder.FindAny(path, limits, isRestored: true);
         if (found.Count == 0)
         {
             _hasEmptyPath = true;
@@ -274,9 +245,7 @@ internal sealed class AppStartup(
             {
                 found.Add(package.Manifest.Name, package);
             }
-            else if (
-                !(_hasEmptyPath || _hasUnreadPath) || _builtIn.ContainsKey(package.Manifest.Name)
-            )
+            else if (!_hasEmptyPath || _builtIn.ContainsKey(package.Manifest.Name))
             {
                 folders.Packages.Supersede(package);
             }

@@ -21,8 +21,6 @@ internal sealed class AuthorizingInvoker(FunctionInvoker inner, IServiceProvider
 {
     public CatalogSnapshot Catalog => inner.Catalog;
 
-    public LossPolicy Losses => inner.Losses;
-
     /// <summary>Converts the refusal of a user's call. A denial is not the function's failure.</summary>
     public static InvocationResult ResultOf(InvocationRefusedException refused) =>
         InvocationResult.Fail(refused.Status, refused.Message) with

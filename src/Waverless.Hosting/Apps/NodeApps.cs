@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
+using Waverless.Apps.Packaging;
 using Waverless.Cluster;
 using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Messages.Wire;
@@ -60,7 +61,7 @@ internal sealed class NodeApps(
             package.Manifest.Name,
             async () =>
             {
-                var pinned = services.GetRequiredService<IScriptTyping>().Pin(package);
+                var pinned = ScriptDefaults.Pin(package);
                 if (
                     pinned.ContentHash != package.ContentHash
                     && Node.Deployer.RuntimeOf(package) == "script"

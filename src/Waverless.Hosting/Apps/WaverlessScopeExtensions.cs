@@ -12,8 +12,7 @@ public static class WaverlessScopeExtensions
     /// typed client to the scope of the function.
     /// </summary>
     /// <remarks>
-    /// All work that the function starts inherits the value. Without the defaults of 1.2, timers, batches,
-    /// workflows and injected services do not. With these defaults, the value named <c>tenant</c> also
+    /// All work that the function starts inherits the value. The value named <c>tenant</c> also
     /// separates idempotency keys, debounce keys and timer names.
     /// </remarks>
     /// <typeparam name="TService">Type of the service. It must be registered as scoped.</typeparam>

@@ -89,7 +89,7 @@ internal sealed class NodeChecks(
         }
 
         yield return CheckConfiguration();
-        if (node.Parts.Settings.Behaviors.CheckContentRoot && CheckContentRoot() is { } watched)
+        if (CheckContentRoot() is { } watched)
         {
             yield return watched;
         }

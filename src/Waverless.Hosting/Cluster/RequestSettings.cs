@@ -48,8 +48,6 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
                 .Order(StringComparer.Ordinal)
         );
 
-    private IJsonScope Scope => services.GetRequiredService<IJsonScope>();
-
     private IEnumerable<FunctionRegistration> HttpFunctions =>
         services
             .GetRequiredService<AppSources>()
@@ -66,7 +64,12 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
         var contexts = HttpFunctions
             .Select(one => one.Json?.TypeInfoResolver)
             .OfType<JsonSerializerContext>();
-        Scope.AddResolvers(options, contexts.Except(options.TypeInfoResolverChain));
+
+        // In a native host, results and OpenAPI have no other source for these types.
+        foreach (var context in contexts.Except(options.TypeInfoResolverChain).ToList())
+        {
+            options.TypeInfoResolverChain.Add(context);
+        }
     }
 
     /// <summary>Uses the settings of <c>MapWaverless()</c>.</summary>
@@ -148,7 +151,6 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
             // Type metadata is cached only for read-only options.
             _json.Options = new JsonSerializerOptions(own);
             _json.Options.MakeReadOnly();
-            Scope.Check(own, HttpFunctions);
         }
     }
 

@@ -19,7 +19,7 @@ namespace Waverless.Hosting;
 /// <param name="Level">Information if the setting is also usual in a correct configuration.</param>
 internal sealed record SettingProblem(string Text, LogLevel Level = LogLevel.Warning)
 {
-    /// <summary>Whether the host starts even with <c>StrictStartup</c>.</summary>
+    /// <summary>Whether the host starts despite the problem.</summary>
     public bool IsTolerated { get; init; }
 
     /// <summary>Logs the problem. Null if the problem has no event of its own.</summary>
@@ -90,7 +90,7 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
     }
 
     /// <summary>Checks the keys and values, before the node opens any data.</summary>
-    /// <exception cref="OptionsValidationException"><c>StrictStartup</c> rejects a setting.</exception>
+    /// <exception cref="OptionsValidationException">A setting is unknown or ambiguous.</exception>
     public void CheckKeys()
     {
         _problems = [.. options.Value.ListSections().SelectMany(Find).DistinctBy(one => one.Text)];
@@ -102,7 +102,11 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
         var rejected = _problems.FindAll(one => !one.IsTolerated).ConvertAll(one => one.Text);
         if (rejected.Count > 0)
         {
-            services.GetRequiredService<IStartupRules>().RejectSettings(rejected);
+            throw new OptionsValidationException(
+                Options.DefaultName,
+                typeof(WaverlessOptions),
+                rejected
+            );
         }
 
         Report(_problems);
@@ -121,15 +125,13 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
     /// </summary>
     public void CheckFeatures(AppCatalog catalog)
     {
-        var rules = services.GetRequiredService<IStartupRules>();
         var found = (
             from section in options.Value.ListSections().OfType<IConfigurationSection>()
             from feature in _unread
             let key = section.GetSection(feature.Key).GetChildren().FirstOrDefault(NeedsFeature)
             where key is not null
             select new SettingProblem(
-                $"The setting '{key.Path}' has no effect, because this host does not call {feature.Value}.",
-                rules.LevelOfUnused(feature.Key)
+                $"The setting '{key.Path}' has no effect, because this host does not call {feature.Value}."
             )
         )
             .Distinct()
@@ -200,7 +202,7 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
             }
             else
             {
-                var logger = loggers.CreateLogger("Waverless.Defaults");
+                var logger = loggers.CreateLogger("Waverless.Settings");
                 Log.SettingDoubtful(logger, problem.Level, problem.Text);
             }
         }
@@ -311,7 +313,6 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
             .Select(one => $"{one.Key}:{key.Key}")
             .FirstOrDefault();
 
-        // Hosts of earlier versions may keep their own settings in the section.
         return meant is null
             ? new($"{found} Move the host's own settings to another section.", LogLevel.Information)
             : new($"{found} Did you mean '{prefix}{meant}'?");

@@ -7,13 +7,12 @@ using Waverless.Nodes;
 namespace Waverless.Hosting.Connectors;
 
 /// <summary>Detects the messages of a source that would refill an erased tenant. Thread-safe.</summary>
-internal sealed class ErasedTenants(
-    Connector source,
-    Node node,
-    IErasedTenantRule rule,
-    ILogger logger
-)
+internal sealed class ErasedTenants(Connector source, Node node, ILogger logger)
 {
+    private const string Refusal =
+        "The message's tenant was erased. To remove this message, erase the tenant again. To accept its "
+        + "messages, import the tenant or write a key for it.";
+
     /// <summary>Returns the messages to store in place of some of one tenant and partition.</summary>
     /// <exception cref="StorageException">The tenant is closed, or the store failed.</exception>
     public async ValueTask<List<Message>> CheckAsync(List<Message> messages, CancellationToken ct)
@@ -37,13 +36,10 @@ internal sealed class ErasedTenants(
 
         if (!await node.Tenants.HasKeysAsync(tenant, ct))
         {
-            var reason = $"The {scope} was erased, and its messages {rule.Consequence}.";
+            var reason = $"The {scope} was erased, and its messages become dead letters.";
             ConnectorWork.LogErasedTenant(logger, source.Name, reason);
             node.Health.GiveUp(ConnectorWork.ErasedTenant, source, reason);
-            if (rule.Refuse(messages) is { } refused)
-            {
-                return refused;
-            }
+            return messages.ConvertAll(one => SourceMessages.Refuse(one, Refusal, Refusal));
         }
 
         // The tenant is in use again. If this commit fails, the next messages repeat the check.

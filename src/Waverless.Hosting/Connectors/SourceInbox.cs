@@ -34,7 +34,7 @@ public sealed class SourceInbox
         (_source, _node) = (source, services.GetRequiredService<Node>());
         _services = services;
         _logger = services.GetRequiredService<NodeLoggers>().CreateLogger("Waverless.Connectors");
-        _erased = new(_source, _node, services.GetRequiredService<IErasedTenantRule>(), _logger);
+        _erased = new(_source, _node, _logger);
         Health = new(_node.Health, _source, TimeProvider.System);
     }
 

@@ -48,11 +48,6 @@ internal sealed partial class ImportPauses(ScopeStore store)
 
     public async Task StoreAsync()
     {
-        if (!store.Node.Parts.Settings.Behaviors.PauseImportedWork)
-        {
-            return;
-        }
-
         var logger = store.Node.Parts.Loggers.CreateLogger<ImportPauses>();
         foreach (var scope in _scopes)
         {

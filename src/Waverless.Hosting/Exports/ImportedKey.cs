@@ -50,7 +50,7 @@ internal sealed record ImportedKey(
             line.Type == "blob" || entry.Value.Length > limits.ValueBytesMax
                 ? null
                 : FindKind(store.Node.Parts.Entities.Find(app.Name), entry, line);
-        entry = kind?.Normalize(entry, store.Node.Commits.Behaviors.Losses) ?? entry;
+        entry = kind?.Normalize(entry) ?? entry;
         var imported = new ImportedKey(
             app.IdOf(app.Layout.PartitionOf(key.Span)),
             entry with

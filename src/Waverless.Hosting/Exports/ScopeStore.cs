@@ -89,11 +89,6 @@ internal sealed class ScopeStore(
                 "Exports, imports and the erasure of tenants need a built-in storage engine."
             );
         }
-
-        if (Node.Commits.Contexts.Formats.Oldest is { } oldest)
-        {
-            throw Unavailable($"The cluster cannot export, import or erase yet. {oldest.Reason}");
-        }
     }
 
     public async ValueTask<StoredApp> FindAppAsync(string name) =>

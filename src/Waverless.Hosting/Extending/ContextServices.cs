@@ -15,11 +15,7 @@ using Waverless.Workflows;
 namespace Waverless.Hosting;
 
 /// <summary>Connects the <see cref="ContextRule"/> to the services of a host.</summary>
-internal sealed class ContextServices(
-    IServiceProvider root,
-    HostContainer container,
-    ContextRule rule
-)
+internal sealed class ContextServices(IServiceProvider root, HostContainer container)
 {
     private static readonly Type[] Senders =
     [
@@ -32,28 +28,24 @@ internal sealed class ContextServices(
     ];
 
     private readonly ConcurrentDictionary<(ServiceDescriptor, object?), object> _singletons = new();
-    private readonly bool _readsContexts =
-        FindOutbox(root) is not null || root.GetRequiredService<Behaviors>().JoinHostCode;
 
     /// <summary>An execution context without any <see cref="AsyncLocal{T}"/> values.</summary>
     public static ExecutionContext EmptyContext => field ??= OnNewThread(ExecutionContext.Capture)!;
 
-    public static ContextRule CreateRule(IServiceProvider services)
-    {
-        var behaviors = services.GetRequiredService<Behaviors>();
-        return new(behaviors)
+    public static ContextRule CreateRule(IServiceProvider services) =>
+        new()
         {
             Services = services,
             Carried = services.GetService<CarriedServices>(),
             TenantSource = HostTenantContexts.Create(services),
             Hooks = [.. services.GetServices<HeaderHook>()],
-            Sources = ContextBehaviors.SourcesOf(
-                behaviors,
-                services,
-                () => OnNewThread(() => new CultureSource())
-            ),
+            Sources =
+            [
+                new CallerSource(),
+                new JobOwnerSource(services),
+                OnNewThread(() => new CultureSource()),
+            ],
         };
-    }
 
     /// <summary>Reads a value without the execution context of the caller.</summary>
     private static T OnNewThread<T>(Func<T> read)
@@ -97,14 +89,7 @@ internal sealed class ContextServices(
     /// <remarks>Other hosts keep their singletons, whose decorators can have state.</remarks>
     public static void BindOutbox(IServiceCollection services)
     {
-        if (
-            services.Any(one =>
-                one.ServiceType == typeof(IWorkOutbox)
-                || one.ImplementationInstance is JoinConsent { Level: >= DefaultsLevel.V13 }
-            )
-            && services.Any(one => one.ServiceType == typeof(HostTransactions))
-            && services.Any(one => one.ServiceType == typeof(JoinConsent))
-        )
+        if (services.Any(one => one.ServiceType == typeof(HostTransactions)))
         {
             BindSenders(services);
         }
@@ -116,18 +101,12 @@ internal sealed class ContextServices(
     /// <summary>Returns null unless host code can enqueue work in its database transactions.</summary>
     public static IWorkOutbox? FindOutbox(IServiceProvider services)
     {
-        var outbox = ContextBehaviors.OutboxOf(services);
-        return
-            outbox is not null
-            && !AreBound(services)
-            && services.GetService<IServiceProviderIsService>()?.IsService(typeof(HostTransactions))
-                == true
-            ? throw new InvalidOperationException(
-                "AddWaverlessDbContext needs 'Waverless:Defaults' or 'JoinServices' while the services are "
-                    + "registered. Call UseDefaults, or add the setting to the host's configuration before "
-                    + "AddWaverless."
-            )
-            : outbox;
+        foreach (var context in services.GetServices<ContextRegistration>())
+        {
+            context.ThrowIfReplaced();
+        }
+
+        return services.GetService<IWorkOutbox>();
     }
 
     /// <summary>Returns the services, with the senders as singletons unless they depend on a scope.</summary>
@@ -148,13 +127,8 @@ internal sealed class ContextServices(
                     ? service.KeyedImplementationFactory!(root, key)
                     : service.ImplementationFactory!(root)
         );
-        return (rule.ReadsScopes || _readsContexts) && !container.IsRoot(scope)
-            ? ((WorkSender)single).In(scope)
-            : single;
+        return container.IsRoot(scope) ? single : ((WorkSender)single).In(scope);
     }
 
     private sealed record Unbound(ServiceDescriptor Service);
 }
-
-/// <summary>Marks a host that has chosen to join services while it registers them.</summary>
-internal sealed record JoinConsent(DefaultsLevel? Level);

@@ -65,7 +65,7 @@ internal sealed class GuardedApp : ILoadedApp
         _runtime.RunAsync(token => _inner.TrimAsync(instances, token), _runtime.LoadTimeout, ct);
 
     public ValueTask DrainAsync(CancellationToken ct) =>
-        _runtime.RunAsync(_inner.DrainAsync, _runtime.UnloadTimeout, ct);
+        _runtime.RunAsync(_inner.DrainAsync, GuardedRuntime.UnloadTimeout, ct);
 
     public async ValueTask DisposeAsync()
     {
@@ -115,12 +115,7 @@ internal sealed class GuardedApp : ILoadedApp
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         using var ending = new DeadlineSource(Parts.Time, Parts.Logger);
-        ending.Arm(
-            _runtime.DeadlineDelay == TimeSpan.Zero || call.IsDirect
-                ? call.Deadline
-                : Deadline.After(Parts.Time, TimeLeft(call) + _runtime.DeadlineDelay),
-            stop.Token
-        );
+        ending.Arm(call.Deadline, stop.Token);
         var guarded = new GuardedHost(host, call.Address, ending.Token);
         var running = RunAsync(call, guarded, ending.Token).AsTask();
         if (!running.IsCompleted)
@@ -328,7 +323,7 @@ internal sealed class GuardedApp : ILoadedApp
     {
         try
         {
-            await _runtime.RunAsync(step, _runtime.UnloadTimeout, CancellationToken.None);
+            await _runtime.RunAsync(step, GuardedRuntime.UnloadTimeout, CancellationToken.None);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

@@ -17,12 +17,8 @@ internal sealed class GuardedRuntime(IFunctionRuntime inner, GuardParts parts, i
     public TimeSpan LoadTimeout { get; init; } =
         inner.ArtifactFiles.Count > 0 ? TimeSpan.FromMinutes(2) : TimeSpan.FromDays(1);
 
-    /// <summary>Time after a deadline in which the runtime can end the invocation itself.</summary>
-    /// <remarks>1.0.0 left deadlines to the runtime, and did not cancel its token for them.</remarks>
-    public TimeSpan DeadlineDelay { get; init; }
-
     /// <summary>Time limit for draining an app after its last invocation, and for disposing it.</summary>
-    public TimeSpan UnloadTimeout { get; init; } = TimeSpan.FromSeconds(5);
+    public static TimeSpan UnloadTimeout { get; } = TimeSpan.FromSeconds(5);
 
     public string Name { get; } = HostExtensions.CheckName(inner.Name, inner);
 

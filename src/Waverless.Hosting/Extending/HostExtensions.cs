@@ -28,16 +28,12 @@ internal static class HostExtensions
         }
 
         CheckClaims(all);
-        var early = EarlyRuntimes.Of(services);
         var parts = PartsOf(services);
         return
         [
             .. all.OrderBy(IsBuiltIn)
                 .Select(runtime =>
-                    IsBuiltIn(runtime)
-                        ? runtime
-                        : early?.Guard(runtime, parts, threadsMax)
-                            ?? new GuardedRuntime(runtime, parts, threadsMax)
+                    IsBuiltIn(runtime) ? runtime : new GuardedRuntime(runtime, parts, threadsMax)
                 ),
         ];
     }
@@ -130,6 +126,3 @@ internal interface IBuiltInRuntime : IFunctionRuntime;
 
 /// <summary>Services for the types that protect the node from custom runtimes and schedulers.</summary>
 internal sealed record GuardParts(TimeProvider Time, BackgroundHealth Health, ILogger Logger);
-
-/// <summary>Marks a runtime from <c>AddRuntime</c>, whose token is cancelled at each deadline.</summary>
-internal sealed record AddedRuntime(Type Type);

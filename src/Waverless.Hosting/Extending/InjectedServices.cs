@@ -64,35 +64,15 @@ internal sealed class InjectedServices(
             KeyedService.AnyKey,
             (provider, app) => Of(provider).Timers(app as string ?? NotAnApp(app))
         );
-        AddUnkeyed(services, DefaultsLevel.V13);
-    }
-
-    public static void AddUnkeyed(IServiceCollection services, IConfiguration settings)
-    {
-        if (
-            BehaviorSettings.LevelOf(settings["Defaults"]) >= DefaultsLevel.V12
-            || (bool.TryParse(settings["Compatibility:JoinServices"], out var joins) && joins)
-        )
-        {
-            AddUnkeyed(services, BehaviorSettings.LevelOf(settings["Defaults"]));
-        }
-    }
-
-    /// <summary>Needs the host's consent, because it displaces services that TryAdd adds later.</summary>
-    public static void AddUnkeyed(IServiceCollection services, DefaultsLevel? level)
-    {
         services.TryAddSingleton<IKvStore>(provider => Of(provider).Store(null));
         services.TryAddSingleton<ITimers>(provider => Of(provider).Timers(null));
-        services.AddSingleton(new JoinConsent(level));
-        if (level >= DefaultsLevel.V13)
-        {
-            // The host may call nothing in that package, and a reference would be circular.
-            Type.GetType(
-                    "Waverless.EntityFrameworkCore.Registration.PlainContexts, Waverless.EntityFrameworkCore"
-                )
-                ?.GetMethod("Register")
-                ?.Invoke(null, [services]);
-        }
+
+        // The host may call nothing in that package, and a reference would be circular.
+        Type.GetType(
+                "Waverless.EntityFrameworkCore.Registration.PlainContexts, Waverless.EntityFrameworkCore"
+            )
+            ?.GetMethod("Register")
+            ?.Invoke(null, [services]);
 
         ContextServices.BindOutbox(services);
         if (services.Any(one => one.ServiceType == typeof(ContextServices)))

@@ -20,7 +20,6 @@ public static class WaverlessRuntimeExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IFunctionRuntime, T>());
-        builder.Services.AddSingleton(new AddedRuntime(typeof(T)));
         return builder;
     }
 
@@ -34,7 +33,7 @@ public static class WaverlessRuntimeExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(runtime);
-        builder.Services.AddSingleton(runtime).AddSingleton(new AddedRuntime(runtime.GetType()));
+        builder.Services.AddSingleton(runtime);
         return builder;
     }
 

@@ -14,11 +14,8 @@ internal sealed record FailingFunction(DeployedFunction Function, long Failures)
     public string Text => $"The last {Failures} runs of {Function.Address} failed.";
 
     /// <summary>Returns null unless the function is failing.</summary>
-    public static FailingFunction? Of(Node node, DeployedFunction function) =>
-        function.Failures.Failing is > 0 and var failures
-        && node.Parts.Settings.Behaviors.ReportFailingFunctions
-            ? new(function, failures)
-            : null;
+    public static FailingFunction? Of(DeployedFunction function) =>
+        function.Failures.Failing is > 0 and var failures ? new(function, failures) : null;
 
     /// <summary>Describes the failing functions of a node. Null if there are none.</summary>
     /// <remarks>Omits confined apps, because the code of a customer must not degrade the host.</remarks>
@@ -26,7 +23,7 @@ internal sealed record FailingFunction(DeployedFunction Function, long Failures)
         node
             .Catalog.Current.Apps.Values.Where(app => app.Manifest.Confinement is null)
             .SelectMany(app => app.Functions.Values)
-            .Select(function => Of(node, function)?.Text)
+            .Select(function => Of(function)?.Text)
             .OfType<string>()
             .Take(NamedMax)
             .ToList()

@@ -20,9 +20,6 @@ internal static class HostWork
     public static WorkKind IndexBuild { get; } =
         new("index_build", "Indexing or migrating", "Queries that need a new index fail.");
 
-    public static WorkKind StartupRead { get; } =
-        new("startup_read", "Reading", "Apps or their removals are missing until the next start.");
-
     public static WorkKind Certificate { get; } =
         new(
             "certificate",

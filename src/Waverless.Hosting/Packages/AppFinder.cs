@@ -44,25 +44,23 @@ internal static class AppFinder
     /// Whether the host may have accepted the packages in an earlier run. If true, the checks are
     /// more lenient.
     /// </param>
-    /// <param name="skip">Receives each inaccessible path and the reason. Null rejects such a path.</param>
     /// <exception cref="AppRejectedException">
     /// A zip file is missing, or an app is invalid.
     /// </exception>
     public static IReadOnlyList<AppPackage> FindAny(
         string path,
         PackageLimits limits,
-        bool isRestored = false,
-        Action<string, string>? skip = null
+        bool isRestored = false
     )
     {
-        if (!File.Exists(path) && (!Exists(path, skip) || !Directory.Exists(path)))
+        if (!File.Exists(path) && (!Exists(path, isTolerant: false) || !Directory.Exists(path)))
         {
             return IsZip(path) ? throw PathNotFound(path) : [];
         }
 
         return
         [
-            .. Locate(path, skip)
+            .. Locate(path, isTolerant: false)
                 .Select(app =>
                     Directory.Exists(app)
                         ? AppPackageReader.FromFolder(app, null, limits, isRestored)
@@ -73,14 +71,14 @@ internal static class AppFinder
 
     /// <summary>Returns the accessible app folders and zip files at a path, without reading them.</summary>
     public static IEnumerable<string> Locate(string path) =>
-        Path.Exists(path) ? Locate(path, (_, _) => { }) : [];
+        Path.Exists(path) ? Locate(path, isTolerant: true) : [];
 
-    private static IEnumerable<string> Locate(string path, Action<string, string>? skip) =>
-        File.Exists(path) || IsApp(path, skip)
+    private static IEnumerable<string> Locate(string path, bool isTolerant) =>
+        File.Exists(path) || IsApp(path, isTolerant)
             ? [path]
             : Directory
                 .EnumerateDirectories(path)
-                .Where(folder => IsApp(folder, skip))
+                .Where(folder => IsApp(folder, isTolerant))
                 .Order(StringComparer.Ordinal)
                 .Concat(Directory.EnumerateFiles(path, "*.zip").Order(StringComparer.Ordinal));
 
@@ -88,15 +86,15 @@ internal static class AppFinder
         Path.GetExtension(path).Equals(".zip", StringComparison.OrdinalIgnoreCase);
 
     // A folder such as 'lost+found' cannot be an app, and so need not be accessible.
-    private static bool IsApp(string folder, Action<string, string>? skip)
+    private static bool IsApp(string folder, bool isTolerant)
     {
         var mayBeApp = NameRules.RefuseApp(Path.GetFileName(folder)) is null;
         return Has(Path.Combine(folder, "app.yaml")) || Has(Path.Combine(folder, "app.yml"));
 
-        bool Has(string file) => (!mayBeApp || Exists(file, skip)) && File.Exists(file);
+        bool Has(string file) => (!mayBeApp || Exists(file, isTolerant)) && File.Exists(file);
     }
 
-    private static bool Exists(string path, Action<string, string>? skip)
+    private static bool Exists(string path, bool isTolerant)
     {
         try
         {
@@ -104,14 +102,11 @@ internal static class AppFinder
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            var reason = $"{e.Message} Give the process access to its folder.";
-            if (skip is null)
-            {
-                throw Missing($"'{path}' cannot be read: {reason}");
-            }
-
-            skip(path, reason);
-            return false;
+            return isTolerant
+                ? false
+                : throw Missing(
+                    $"'{path}' cannot be read: {e.Message} Give the process access to its folder."
+                );
         }
     }
 

@@ -49,21 +49,15 @@ internal sealed class RemovalFiles(string? folder)
     }
 
     /// <summary>Reads all removals.</summary>
-    /// <param name="skip">
-    /// Receives the app of an unreadable file and the reason. The app's data then counts as kept.
-    /// Null rejects such a file.
-    /// </param>
     /// <exception cref="StorageException">A file is unreadable, damaged or of a later version.</exception>
-    public IEnumerable<(string App, AppRemoval Removal)> Load(
-        Action<string, string>? skip = null
-    ) =>
+    public IEnumerable<(string App, AppRemoval Removal)> Load() =>
         from file in Directory.Exists(folder)
             ? Directory.GetFiles(folder, "????????????????-*.json")
             : []
         let app = Path.GetFileNameWithoutExtension(file)[PrefixLength..]
-        select (app, Read(file, app, skip));
+        select (app, Read(file));
 
-    private static AppRemoval Read(string file, string app, Action<string, string>? skip)
+    private static AppRemoval Read(string file)
     {
         try
         {
@@ -77,16 +71,12 @@ internal sealed class RemovalFiles(string? folder)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {
-            var reason =
+            throw new StorageException(
+                StorageError.FolderUnusable,
                 $"'{file}' records the removal of an app, and cannot be read: {e.Message} Make the file "
-                + "readable, or delete it to keep the app's remaining data.";
-            if (skip is null)
-            {
-                throw new StorageException(StorageError.FolderUnusable, reason, e);
-            }
-
-            skip(app, reason);
-            return new(RemovalPhase.Kept, 0);
+                    + "readable, or delete it to keep the app's remaining data.",
+                e
+            );
         }
     }
 }

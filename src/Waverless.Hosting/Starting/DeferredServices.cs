@@ -11,8 +11,6 @@ internal sealed class DeferredInvoker(Func<INodeInvoker> root) : WorkSender, INo
 {
     public CatalogSnapshot Catalog => root().Catalog;
 
-    public LossPolicy Losses => root().Losses;
-
     public ValueTask<InvocationResult> InvokeAsync(
         InvocationRequest request,
         CancellationToken ct = default

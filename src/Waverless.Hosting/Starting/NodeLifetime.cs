@@ -22,7 +22,7 @@ internal sealed class NodeLifetime : IHostedLifecycleService
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
-        _canPostpone = _services.GetRequiredService<Behaviors>().JoinAfterHostedServices;
+        _canPostpone = true;
         return Task.CompletedTask;
     }
 

@@ -5,6 +5,7 @@ using Waverless.Cluster;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Diagnostics.Runs;
+using Waverless.Hosting.Health;
 using Waverless.Hosting.Joining;
 using Waverless.Hosting.Views;
 using Waverless.Nodes;
@@ -38,14 +39,9 @@ internal sealed class NodeRun(
     {
         CallerContext.Leave();
         drain.ExtendShutdownTimeout(services);
-        if (services.GetRequiredService<Behaviors>().ReportFailedWorkflows)
-        {
-            node.Execution.Workflows.FailureObserver = services
-                .GetService<NodeProbe>()
-                ?.WorkflowFailed;
-        }
+        node.Execution.Workflows.FailureObserver = services.GetService<NodeProbe>()?.WorkflowFailed;
 
-        var replays = HostAdapters.CreateReplayCheck(node);
+        var replays = new ReplayCheck(node, node.Parts.Time);
         await start.OpenAsync(cancellationToken);
         if (DesignTime.IsOn(services))
         {
@@ -69,8 +65,8 @@ internal sealed class NodeRun(
         void OnStarted()
         {
             node.StartEvents();
-            replays?.Start();
-            HostAdapters.CreateWorkflowRetry(node)?.Start();
+            replays.Start();
+            new StuckWorkflowRetry(node, node.Parts.Time).Start();
             settings.CheckFeatures(node.Catalog);
         }
     }

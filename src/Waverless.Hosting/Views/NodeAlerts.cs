@@ -32,7 +32,7 @@ internal sealed class NodeAlerts(Node node, NodeDetails facts, StoreHealth store
             {
                 var address = function.Address;
                 var minute = node.Runs.Window([address]).Sum;
-                if (FailingFunction.Of(node, function) is { } failing)
+                if (FailingFunction.Of(function) is { } failing)
                 {
                     yield return new Alert(true, "failing", failing.Text)
                     {

@@ -13,7 +13,6 @@ internal static class BatchRun
     /// <param name="call">Invocation with the batch.</param>
     /// <param name="run">Calls the function for one event.</param>
     /// <param name="connection">Connection to the process.</param>
-    /// <param name="keepsStatus">Whether an invalid payload fails its event with that status.</param>
     /// <param name="ct">Cancelled at the deadline or when the caller has disconnected.</param>
     /// <returns>
     /// A failure if the whole batch was aborted. Otherwise success, even if some events have failed.
@@ -22,7 +21,6 @@ internal static class BatchRun
         Invocation call,
         CallRun run,
         ProcessConnection connection,
-        bool keepsStatus,
         CancellationToken ct
     )
     {
@@ -35,10 +33,7 @@ internal static class BatchRun
                 call.Batch.HasBadPayload |= result.Status == InvocationStatus.BadPayload;
                 call.Batch.Fail(
                     item,
-                    InvocationResult.Fail(
-                        keepsStatus ? result.Status : InvocationStatus.Failed,
-                        result.Error ?? "The function failed."
-                    )
+                    InvocationResult.Fail(result.Status, result.Error ?? "The function failed.")
                 );
             }
             else if (result.Status == InvocationStatus.Throttled)

@@ -153,9 +153,8 @@ internal sealed class ProcessApp(
             host.InstanceReady();
             var run = new CallRun(call, body.Payload, host, overdue, time, ct);
             var connection = process.Connection;
-            var keepsStatus = host is InvocationHost { Run.Behaviors.ClassifyBatchErrors: true };
             return call.IsBatch
-                ? await BatchRun.RunAsync(call, run, connection, keepsStatus, ending)
+                ? await BatchRun.RunAsync(call, run, connection, ending)
                 : await run.CallAsync(connection, null, ending);
         }
         catch (StartFailedException e)

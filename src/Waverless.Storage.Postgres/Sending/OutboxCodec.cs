@@ -43,11 +43,7 @@ internal static class OutboxCodec
             Key = message.Job?.Encode() ?? message.Request,
             Payload = message.Payload,
             Flags = message.Flags,
-            Context = sender with
-            {
-                Baggage = message.BaggageWith(sender.Baggage),
-                PrefersTags = true,
-            },
+            Context = sender with { Baggage = message.BaggageWith(sender.Baggage) },
         };
         writer.Write(record.ToBytes());
         return bytes.ToArray();

@@ -116,7 +116,6 @@ internal sealed class OutboxDelivery(Node node, OutboxTable table, FunctionConne
         }
 
         var commits = node.Commits;
-        message = message with { Sender = new(commits.Contexts.WithFormat(message.Sender!.Value)) };
         var bound = commits.Binder.Bind(
             commits.Catalog,
             app,

@@ -9,10 +9,10 @@ namespace Waverless.Testing.Records;
 /// <summary>Writes and reads values with the JSON context of the function that they belong to.</summary>
 internal sealed class FunctionJson(IReadOnlyList<FunctionRegistration> functions)
 {
-    public byte[] Write(FunctionAddress function, object value, LossPolicy losses) =>
+    public byte[] Write(FunctionAddress function, object value) =>
         JsonCodec
             .Of(TypeOf(function, value.GetType()))
-            .WritePayload(value, isDeclared: false, losses);
+            .WritePayload(value, isDeclared: false, LossPolicy.RefuseStale);
 
     public T? Read<T>(FunctionAddress function, ReadOnlySpan<byte> body, string? contentType) =>
         WebJson.Read(body, contentType, (JsonTypeInfo<T>)TypeOf(function, typeof(T)));

@@ -34,12 +34,10 @@ internal sealed class GuestFiles : IGuestState
     private static GuestFileSystem Create(GuestContext guest)
     {
         var settings = guest.Call.Function.Wasi ?? WasiSettings.Default;
-        var isCounted = guest.InstanceMemory.IsCounted;
         var quota = new TempQuota(
             guest.App.TempSpace,
             settings.TempBytes ?? TempQuota.DefaultBytes,
-            isCounted ? guest.Account : null,
-            isCounted ? null : guest.App.UncountedTempSpace
+            guest.InstanceMemory.IsCounted ? guest.Account : null
         )
         {
             Exceeded = exceeded => Explain(guest, exceeded),

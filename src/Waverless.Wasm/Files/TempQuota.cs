@@ -4,12 +4,7 @@ using Waverless.Wasm.Instances;
 namespace Waverless.Wasm.Files;
 
 /// <summary>Counts the bytes in the temporary files of one invocation.</summary>
-internal sealed class TempQuota(
-    ByteBudget space,
-    long bytesMax,
-    GuestAccount? account = null,
-    ByteBudget? uncounted = null
-)
+internal sealed class TempQuota(ByteBudget space, long bytesMax, GuestAccount? account = null)
 {
     /// <summary>Quota of a function whose manifest has no <c>wasi: temp</c>.</summary>
     internal const long DefaultBytes = 16 << 20;
@@ -17,7 +12,7 @@ internal sealed class TempQuota(
     /// <summary>Bytes that the name of a file, folder or link counts as.</summary>
     internal const int EntryBytes = 512;
 
-    internal long NodeBytesMax => (uncounted ?? space).BytesMax;
+    internal long NodeBytesMax => space.BytesMax;
 
     internal long BytesMax => Math.Min(bytesMax, NodeBytesMax);
 
@@ -41,7 +36,7 @@ internal sealed class TempQuota(
         }
 
         account?.Hold(bytes);
-        if (bytes > 0 && !TryReserveOnNode(bytes))
+        if (bytes > 0 && !space.TryReserve(bytes))
         {
             throw new GuestFaultException(
                 InvocationStatus.Overloaded,
@@ -60,24 +55,7 @@ internal sealed class TempQuota(
         {
             Bytes -= bytes;
             space.Release(bytes);
-            uncounted?.Release(bytes);
             account?.Hold(-bytes);
         }
-    }
-
-    private bool TryReserveOnNode(long bytes)
-    {
-        if (uncounted?.TryReserve(bytes) == false)
-        {
-            return false;
-        }
-
-        var fits = space.TryReserve(bytes);
-        if (!fits)
-        {
-            uncounted?.Release(bytes);
-        }
-
-        return fits;
     }
 }

@@ -28,9 +28,6 @@ internal abstract class GuestApp(string name, TimeProvider time)
     /// <summary>Room for temporary files, which the apps of a host share.</summary>
     internal ByteBudget TempSpace { get; init; } = new(0);
 
-    /// <summary>Further limit of the files that count toward no app's share. Null for none.</summary>
-    internal ByteBudget? UncountedTempSpace { get; init; }
-
     internal AppSettings Settings =>
         field
         ?? Interlocked.CompareExchange(ref field, new(name, Services, Traits.Secrets), null)

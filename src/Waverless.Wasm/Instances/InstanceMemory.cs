@@ -31,10 +31,7 @@ internal sealed class InstanceMemory
     internal ValueTask<bool> EnterAsync(GuestContext guest, ModuleShape shape, long hiddenBytes)
     {
         var isConfined = guest.Call.App?.Manifest.Confinement is not null;
-        if (
-            guest.Host is not InvocationHost { Run: var run }
-            || !(isConfined || run.Behaviors.CountGuestMemory)
-        )
+        if (guest.Host is not InvocationHost { Run: var run })
         {
             return default;
         }

@@ -173,7 +173,7 @@ public sealed class UnreadableStateTests : IDisposable
         await using var node = await StartAsync(_folder["loop/apps"]);
 
         Assert.Equal(HostWork.StartupRead, Assert.Single(node.Node.Health.Failing).Kind);
-        Assert.True(node.Services.GetRequiredService<AppStartup>().MayBeUnloaded("fn2"));
+        Assert.True(node.Services.GetRequiredService<AppStartup>().HasFailedToLoad("fn2"));
     }
 
     [FullRunFact]

@@ -12,7 +12,7 @@ using Waverless.Workflows;
 
 namespace Waverless.Compatibility;
 
-/// <summary>Selects the plugins of the commit pipeline for the behaviors of a host.</summary>
+/// <summary>Lists the plugins of the commit pipeline.</summary>
 internal static class CommitPlugins
 {
     /// <summary>Returns the plugins in the order of their checks and of their operations.</summary>
@@ -23,42 +23,28 @@ internal static class CommitPlugins
         NodeParts parts
     )
     {
-        var (engine, behaviors) = (parts.Engine, parts.Settings.Behaviors);
-        IPlugin[] timers = behaviors.StrictTimers
-            ?
-            [
-                new OwnedTimerRuns(),
-                new TimerOwner(events.Parts),
-                new TimerReplacement(engine, events.Queues),
-            ]
-            : [new QueuedTimerRuns(events.Queues, behaviors.Traps)];
+        var engine = parts.Engine;
         IPlugin?[] all =
         [
             // Batches and records
             new RespelledTimers(engine),
-            behaviors.StrictEntities ? new PlainWrites(commits, parts.Entities) : null,
-            behaviors.StrictCalls ? new UnsetKeyCheck() : null,
+            new PlainWrites(commits, parts.Entities),
+            new UnsetKeyCheck(),
             new IdempotentBatch(commits, former),
             new TimerWrites(),
             new DialectWarnings(parts.Loggers),
-            .. timers,
+            new TimerOwner(events.Parts),
+            new TimerReplacement(engine, events.Queues),
             // Messages
-            behaviors.InheritPriority
-                ? null
-                : new UninheritedPriority(),
             new DebouncedSends(),
             new JobSends(events.Jobs),
             new StartingEvents(commits),
             new WorkflowSends(commits, events.Starts),
             new IdempotentSends(parts.Contexts, former),
             parts.Contexts.Tenants is null ? null : new GivenJobIds(commits),
-            behaviors.DeadLetterUnreadableKeys
-                ? new UnreadableKeyStage()
-                : new RejectedBatches(behaviors.Traps),
+            new UnreadableKeyStage(),
             // Events
-            new ShortEventValues(behaviors),
-            new DebounceFormat(),
-            behaviors.MergeAtQuota ? new DebounceMerger(engine) : null,
+            new DebounceMerger(engine),
         ];
         return [.. all.OfType<IPlugin>()];
     }

@@ -6,10 +6,7 @@ namespace Waverless.Tools;
 /// <remarks>The package <c>Waverless.Mcp</c> serves tools. The attribute adds no HTTP trigger.</remarks>
 /// <param name="description">Tells an agent what the tool does. Null for <c>[Description]</c>.</param>
 [AttributeUsage(AttributeTargets.Method, Inherited = false)]
-public sealed class ToolAttribute(string? description = null)
-    : Attribute,
-        IFunctionMark,
-        IUnconditionalSetting
+public sealed class ToolAttribute(string? description = null) : Attribute, IFunctionMark
 {
     /// <inheritdoc cref="ToolDeclaration.Description"/>
     public string? Description { get; } = description;

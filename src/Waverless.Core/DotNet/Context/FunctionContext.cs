@@ -57,7 +57,7 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
     public FunctionAddress Address => Call.Address;
 
     /// <summary>Kind of trigger that started the invocation.</summary>
-    public TriggerKind Trigger => BatchInput.ReadTrigger(Call);
+    public TriggerKind Trigger => BatchInput.Of(Call).Trigger;
 
     /// <summary>Partition key of the invocation. Null if it has none.</summary>
     /// <exception cref="InvocationRefusedException">
@@ -88,14 +88,14 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
     /// </summary>
     public KvKey? Key =>
         !Trigger.IsKeyTrigger() ? default(KvKey?)
-        : BatchInput.Read(Call).Event is { } cause ? new KvKey(cause.LocalKey)
+        : BatchInput.Of(Call).Event is { } cause ? new KvKey(cause.LocalKey)
         : new KvKey(Call.Payload.Bytes.ToArray());
 
     /// <summary>
     /// Scheduled time of the timer. Null if the invocation was not started by a timer.
     /// </summary>
     public TimerFiring? Timer =>
-        BatchInput.Read(Call) is { Trigger: TriggerKind.Timer, Event: { } cause }
+        BatchInput.Of(Call) is { Trigger: TriggerKind.Timer, Event: { } cause }
             ? TimerFiring.Of(cause)
             : null;
 
@@ -104,17 +104,14 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
     /// invocation was not started by an event.
     /// </summary>
     public EventId? EventId =>
-        BatchInput.Read(Call).Event is null ? null : Call.Batch?.Visited?.Id ?? Call.EventId;
+        BatchInput.Of(Call).Event is null ? null : Call.Batch?.Visited?.Id ?? Call.EventId;
 
     /// <summary>
     /// Events that started the invocation. Events with the same key are in order. Contains several
     /// events only for functions that take a whole <c>batch</c>. Empty if the invocation was not
     /// started by an event.
     /// </summary>
-    public IReadOnlyList<FunctionEvent> Events =>
-        BatchInput.List(Call) is var all && Behaviors.CompleteReads
-            ? FunctionEvent.HideBlobs(all)
-            : all;
+    public IReadOnlyList<FunctionEvent> Events => FunctionEvent.HideBlobs(Call.Events);
 
     /// <summary>
     /// Number of the current attempt, starting at 1. Increases with each failed attempt.
@@ -129,7 +126,7 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
     public Payload Payload
     {
         get =>
-            BatchInput.Read(Call) is var input && input != Call
+            BatchInput.Of(Call) is var input && input != Call
                 ? RequestInput.PayloadOf(input)
                 : field;
         internal set;
@@ -212,14 +209,12 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
     /// Query string of the HTTP request. Null if the query string is the payload, or if there is
     /// none.
     /// </summary>
-    internal string? Query => RequestInput.QueryOf(BatchInput.Read(Call));
+    internal string? Query => RequestInput.QueryOf(BatchInput.Of(Call));
 
     /// <summary>Fields of the input that are not valid, with the reasons.</summary>
     internal List<KeyValuePair<string, string>> FieldErrors => _fieldErrors ??= [];
 
     List<KeyValuePair<string, string>> IInputErrors.FieldErrors => FieldErrors;
-
-    bool IInputErrors.ChecksObjects => !Behaviors.SkipObjectValidation;
 
     /// <summary>Whether a part of the input is not valid.</summary>
     internal bool IsInvalid => _fieldErrors is { Count: > 0 };
@@ -374,7 +369,7 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
     public async ValueTask<CommitResult> CommitAsync(KvBatch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        Behaviors.Losses.Report(batch.Loss);
+        LossPolicy.RefuseStale.Report(batch.Loss);
         _resources.DemandCarriedUnchanged();
         await _gate.WaitAsync(Address);
         try

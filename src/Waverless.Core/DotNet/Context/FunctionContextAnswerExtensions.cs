@@ -160,9 +160,7 @@ public static class FunctionContextAnswerExtensions
 
     // A caller in .NET distinguishes null from an empty value by the missing media type.
     private static string? TypeOfNull(FunctionContext context) =>
-        context.Resources.Environment.Calls.ReturnsNull && !WebPayload.IsRequest(context)
-            ? null
-            : context.ContentType;
+        WebPayload.IsRequest(context) ? context.ContentType : null;
 
     private static async ValueTask<InvocationResult> RunAsync(
         FunctionContext context,

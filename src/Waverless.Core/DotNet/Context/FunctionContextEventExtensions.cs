@@ -4,6 +4,7 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
+using Waverless.Runtime.Managed.Rules;
 
 namespace Waverless.Runtime;
 
@@ -58,7 +59,7 @@ public static class FunctionContextEventExtensions
                 // The queries of the next event must see the changes of this event.
                 if (
                     batch is { Only: null, HasFailed: false, Events.Count: > 1 }
-                    && context is { Behaviors.CompleteContexts: true, Gate.IsClosed: false }
+                    && !context.Gate.IsClosed
                     && context.Resources.NeedsSave
                 )
                 {
@@ -121,6 +122,6 @@ public static class FunctionContextEventExtensions
 
     private static InvocationStatus StatusOf(FunctionContext context, Exception failure) =>
         InvocationOutcome.OfRefusal(context, failure) is { } refusal
-            ? context.Resources.Environment.Failures.StatusInBatch(refusal.Status)
+            ? FailureMapping.StatusInBatch(refusal.Status)
             : InvocationStatus.Failed;
 }

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
@@ -128,7 +129,7 @@ public static class FunctionContextJsonExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        var body = JsonCodec.WritePayload(input, inputType, context.Behaviors.Losses);
+        var body = JsonCodec.WritePayload(input, inputType, LossPolicy.RefuseStale);
         var catalog = (context.Host as INodeHost)?.Catalog;
         PayloadReceiver.Of(catalog, function).DemandMatch(new(input, inputType), body);
         var peer = ScriptPeer.Of(catalog, function);
@@ -169,8 +170,8 @@ public static class FunctionContextJsonExtensions
         var address = FunctionAddress.Parse(function);
         var catalog = (context.Host as INodeHost)?.Catalog;
         var app = ITypedApp.Of(catalog, address);
-        context.Behaviors.Losses.Report(app?.FindLoss(address, input));
-        var body = WebJson.Write(input, context.Behaviors.Losses);
+        LossPolicy.RefuseStale.Report(app?.FindLoss(address, input));
+        var body = WebJson.Write(input, LossPolicy.RefuseStale);
         var type = WebJson.TypeOf(input);
         PayloadReceiver.Of(catalog, address).DemandMatch(new(input, type), body);
         var peer = ScriptPeer.Of(catalog, address);
@@ -182,7 +183,7 @@ public static class FunctionContextJsonExtensions
 
     private static byte[] ToStored<T>(FunctionContext context, T value, JsonTypeInfo<T> type)
     {
-        var json = JsonCodec.Write(value, type, context.Behaviors.Losses);
+        var json = JsonCodec.Write(value, type, LossPolicy.RefuseStale);
         return context.Call.App?.Traits.Script is { IsTyped: true }
             ? ScriptValues.ToScript(json, value, type).ToArray()
             : json;

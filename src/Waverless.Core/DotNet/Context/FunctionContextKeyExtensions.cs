@@ -70,7 +70,7 @@ public static class FunctionContextKeyExtensions
                 placeholder,
                 text,
                 typeof(T),
-                context.Resources.Environment.Entities.WrapId(typeof(T), text)
+                TypedId.Of(typeof(T))?.FromValue(text)
             );
         }
 
@@ -100,7 +100,7 @@ public static class FunctionContextKeyExtensions
         ArgumentNullException.ThrowIfNull(placeholder);
         return !context.Placeholders.TryRead(context, placeholder, out var utf8)
             ? null
-            : context.Resources.Environment.ReadKeyPart(utf8)
+            : KeyPart.Read(utf8)
                 ?? context.Placeholders.LongParts?.GetValueOrDefault(Encoding.UTF8.GetString(utf8))
                 ?? throw new InvocationRefusedException(
                     InvocationStatus.BadPayload,

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Serialization;
@@ -88,7 +89,7 @@ public static class FunctionContextMessageExtensions
     ) =>
         context.EnqueueAsync(
             function,
-            JsonCodec.WritePayload(value, type, context.Behaviors.Losses).AsSpan(),
+            JsonCodec.WritePayload(value, type, LossPolicy.RefuseStale).AsSpan(),
             MessageOptions.ForJson(options, new(value, type))
         );
 

@@ -38,7 +38,6 @@ public static class FunctionContextEntityExtensions
     /// </exception>
     /// <exception cref="KvWriteException">
     /// Another entity has the same unique values, or the store refused the write.
-    /// Without the defaults of 1.2, the result reports this.
     /// </exception>
     public static ValueTask<CommitResult> SaveAsync<T>(
         this FunctionContext context,
@@ -69,7 +68,6 @@ public static class FunctionContextEntityExtensions
     /// </exception>
     /// <exception cref="KvWriteException">
     /// The entity or its unique values exist, or the store refused the write.
-    /// Without the defaults of 1.2, the result reports this.
     /// </exception>
     public static ValueTask<CommitResult> AddAsync<T>(
         this FunctionContext context,
@@ -102,7 +100,6 @@ public static class FunctionContextEntityExtensions
     /// </exception>
     /// <exception cref="KvWriteException">
     /// The entity does not exist, or its new unique values do, or the store refused the write.
-    /// Without the defaults of 1.2, the result reports this.
     /// </exception>
     public static ValueTask<CommitResult> UpdateAsync<T>(
         this FunctionContext context,

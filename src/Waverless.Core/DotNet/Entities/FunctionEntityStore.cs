@@ -16,12 +16,6 @@ namespace Waverless.Entities;
 /// <summary>Access to entities from a function.</summary>
 internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySource
 {
-    public Behaviors Behaviors => context.Behaviors;
-
-    public IEntityRules Rules => context.Resources.Environment.Entities;
-
-    public LossPolicy Losses => context.Behaviors.Losses;
-
     public string? PartitionKey => context.Call.PartitionKey;
 
     public TenantView? Tenant => (TenantView?)(context.Host as INodeHost)?.KeyView;
@@ -70,7 +64,7 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
             $"'{context.Address}' {(names is [_] ? "has" : "can inherit")} the partition key '{name}', but "
             + $"queries {type}, which is partitioned by {property}. Add Where({type}.By.{property} == ...) "
             + $"or AcrossPartitions(), or partition the function by '{property}'.";
-        Rules.RefuseKeyKind(message);
+        throw new InvalidOperationException(message);
     }
 
     public ValueTask<KvEntry?> GetAsync(KvKey key) => context.GetAsync(key);

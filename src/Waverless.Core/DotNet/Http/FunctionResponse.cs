@@ -193,9 +193,8 @@ public sealed class FunctionResponse
         // Host code can pass the response on to its client, as it does with an IResult.
         var isForHostCode = context.Call.Trigger == TriggerKind.Host;
         var host =
-            context.Resources.Environment.Contracts is { } contracts
-            && (isForHostCode || WebPayload.IsRequest(context))
-                ? contracts
+            isForHostCode || WebPayload.IsRequest(context)
+                ? context.Resources.Environment.Contracts
                 : null;
         var declared = types(_value.GetType());
         var type = host?.Replace(declared) ?? declared;

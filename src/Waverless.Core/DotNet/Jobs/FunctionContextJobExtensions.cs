@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -103,7 +104,7 @@ public static class FunctionContextJobExtensions
     ) =>
         context.EnqueueJobAsync(
             function,
-            JsonCodec.WritePayload(value, type, context.Behaviors.Losses),
+            JsonCodec.WritePayload(value, type, LossPolicy.RefuseStale),
             JobOptions.ForJson(options, new(value, type))
         );
 

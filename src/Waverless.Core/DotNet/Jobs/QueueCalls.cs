@@ -2,6 +2,7 @@ using System.Buffers;
 using System.ComponentModel;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -96,7 +97,7 @@ public static class QueueCalls
         ArgumentNullException.ThrowIfNull(input);
         caller.EnsureAnonymous(function);
         var payload = input.ToPayload(
-            caller.Losses,
+            LossPolicy.RefuseStale,
             caller.PeerOf(FunctionAddress.Parse(function)),
             output
         );

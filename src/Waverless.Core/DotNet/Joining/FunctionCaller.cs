@@ -42,8 +42,6 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
     /// <summary>Null unless the caller has left the transaction.</summary>
     private IndependentServices? Independent { get; init; }
 
-    internal LossPolicy Losses => Context?.Behaviors.Losses ?? LossPolicy.Of(invoker);
-
     internal CatalogSnapshot? Catalog =>
         (
             invoker as INodeInvoker ?? Services?.GetService<IFunctionInvoker>() as INodeInvoker
@@ -59,7 +57,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
 
     /// <summary>
     /// Returns a caller that calls functions on behalf of a user. The authorization rules of the
-    /// functions are checked only with the defaults of 1.2.
+    /// functions apply.
     /// </summary>
     /// <param name="user">User that the called functions receive.</param>
     /// <exception cref="InvalidOperationException">Called from a function instead of host code.</exception>
@@ -289,7 +287,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
 
     private bool IsNull(FunctionAddress callee, in InvocationResult result) =>
         result is { IsCompleted: true, HttpStatus: < 400, Body.IsEmpty: true, ContentType: null }
-        && ITypedApp.Of(Catalog, callee) is { ReturnsNull: true };
+        && ITypedApp.Of(Catalog, callee) is not null;
 
     /// <summary>Returns whether a runtime has encoded a string or null as JSON.</summary>
     private bool IsJsonString(FunctionAddress callee, InvocationResult result) =>
@@ -312,7 +310,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
     {
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(input);
-        var payload = input.ToPayload(Losses, PeerOf(function), output);
+        var payload = input.ToPayload(LossPolicy.RefuseStale, PeerOf(function), output);
         return Context is { } context
             ? await context.CallFunctionAsync(function, payload, null, PartitionKey, ct)
             : await invoker.InvokeAsync(

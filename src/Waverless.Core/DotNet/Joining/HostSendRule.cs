@@ -3,24 +3,14 @@ using Waverless.Sql;
 
 namespace Waverless.Runtime;
 
-/// <summary>Decides whether host code that has joined no transaction may commit at once.</summary>
-internal interface IHostSendRule : IPlugin
-{
-    /// <summary>Throws <see cref="InvalidOperationException"/> to refuse a change.</summary>
-    /// <param name="scope">The contexts of the service's scope. Null for a singleton.</param>
-    /// <param name="outbox">Null if the host has none.</param>
-    /// <param name="isSend">False for a change to keys or timers.</param>
-    void Check(HostTransactions? scope, IWorkOutbox? outbox, bool isSend);
-}
-
 /// <summary>Refuses work that would outlive a rollback, or precede the rows that it belongs to.</summary>
-internal sealed class HostSendRule : IHostSendRule
+internal static class HostSendRule
 {
     private const string NoOutbox =
         "the host has no outbox. Call UseDbContextStorage, UseDbContextOutbox or UsePostgres.";
 
     /// <summary>Describes an open transaction that a change cannot join. Null if there is none.</summary>
-    public static string? FindUnjoined(HostTransactions? scope, IWorkOutbox? outbox, bool isSend)
+    private static string? FindUnjoined(HostTransactions? scope, IWorkOutbox? outbox, bool isSend)
     {
         if (System.Transactions.Transaction.Current is not null)
         {
@@ -48,7 +38,11 @@ internal sealed class HostSendRule : IHostSendRule
         return null;
     }
 
-    public void Check(HostTransactions? scope, IWorkOutbox? outbox, bool isSend)
+    /// <summary>Throws if host code must not commit a change at once.</summary>
+    /// <param name="scope">The contexts of the service's scope. Null for a singleton.</param>
+    /// <param name="outbox">Null if the host has none.</param>
+    /// <param name="isSend">False for a change to keys or timers.</param>
+    public static void Check(HostTransactions? scope, IWorkOutbox? outbox, bool isSend)
     {
         if (
             (

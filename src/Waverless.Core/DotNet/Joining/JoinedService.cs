@@ -18,7 +18,6 @@ namespace Waverless.Runtime;
 /// </remarks>
 internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
     : WorkSender,
-        IHasLossPolicy,
         IHasCatalog,
         IJoiningService
 {
@@ -38,8 +37,6 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
         : IsTurn(running) ? NestedTransaction.In(running)?.Context
         : running;
 
-    public LossPolicy Losses => Commits.Behaviors.Losses;
-
     CatalogSnapshot IHasCatalog.Catalog => Commits.Catalog;
 
     protected CommitPipeline Commits => node.Commits;
@@ -49,11 +46,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
     protected IWorkOutbox? Outbox => outbox;
 
     /// <summary>The run in which reads take place. Null to read the committed state.</summary>
-    protected FunctionContext? Reader => Caller is null ? null : Rule.Reader;
-
-    private IHostSendRule HostRule => Commits.Catalog.Plugins.Find<IHostSendRule>()!;
-
-    private IJoinRule Rule => Commits.Catalog.Plugins.Find<IJoinRule>()!;
+    protected FunctionContext? Reader => Caller is null ? null : Current;
 
     /// <summary>The invocation, if the calling code belongs to a transaction that may have ended.</summary>
     private FunctionContext? Caller =>
@@ -158,7 +151,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
     /// </exception>
     protected bool Joins(out FunctionContext? run, bool isSend = true)
     {
-        run = Rule.Join(Caller);
+        run = Join(Caller);
         if (run is not null || HostTransaction is not null)
         {
             return true;
@@ -166,7 +159,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
 
         if (!_isExplicit)
         {
-            HostRule.Check(_ofScope, outbox, isSend);
+            HostSendRule.Check(_ofScope, outbox, isSend);
             if (isSend && _ofScope is null)
             {
                 outbox?.LastLoneSend = HostTransactions.NextMoment();
@@ -208,7 +201,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
     )
     {
         ct.ThrowIfCancellationRequested();
-        Losses.Report(batch.Loss);
+        LossPolicy.RefuseStale.Report(batch.Loss);
         var messages = batch
             .MessagesWith(batch.FairnessKey)
             .Select(message => message with { Target = message.Resolve(app) })
@@ -249,6 +242,30 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
 
         // A refused send must not affect the commit.
         Array.ForEach(contexts, one => one.RequireSave());
+    }
+
+    /// <summary>Returns the run that receives a change, or null.</summary>
+    /// <param name="caller">The invocation if the calling code belongs to a transaction, or null.</param>
+    private static FunctionContext? Join(FunctionContext? caller)
+    {
+        if (caller is null)
+        {
+            return InvocationResources.Running is { Call.IsDryRun: true, Gate.IsClosed: false } dry
+                ? throw CommitPreview.Forbidden(
+                    dry.Address,
+                    "makes a change outside its transaction"
+                )
+                : null;
+        }
+
+        var run =
+            Current
+            ?? throw new InvalidOperationException(
+                $"A task of '{caller.Address}' made a change after the transaction had ended. "
+                    + $"Await the task. {Advice}"
+            );
+        run.Resources.IsJoined = true;
+        return run;
     }
 
     private static bool IsTurn(FunctionContext context) =>

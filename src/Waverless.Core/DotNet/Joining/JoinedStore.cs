@@ -22,8 +22,6 @@ internal sealed class JoinedStore(Func<AppKvStore> store, INodeSource node, IWor
 
     string IKvStore.App => DecoratedStore.Report(this, App);
 
-    public Behaviors Behaviors => Commits.Behaviors;
-
     public AppEntities? Entities => store().Entities;
 
     public AppLayouts Layouts => Visible.Layouts;

@@ -78,7 +78,6 @@ internal sealed class InvocationMiddleware(
     )
     {
         _context = context;
-        Call.Batch?.Reads?.IsInMiddleware = true;
         Deferred = managed is null ? null : new(managed, context);
         var result = await RunPipelineAsync(
             new(this)
@@ -138,19 +137,8 @@ internal sealed class InvocationMiddleware(
             : outcome;
     }
 
-    public override async ValueTask<IList<object?>> GetArgumentsAsync()
-    {
-        var wasInMiddleware = Call.Batch is { Reads.IsInMiddleware: true };
-        Call.Batch?.Reads?.IsInMiddleware = false;
-        try
-        {
-            return await (Deferred?.GetArgumentsAsync() ?? base.GetArgumentsAsync());
-        }
-        finally
-        {
-            Call.Batch?.Reads?.IsInMiddleware = wasInMiddleware;
-        }
-    }
+    public override ValueTask<IList<object?>> GetArgumentsAsync() =>
+        Deferred?.GetArgumentsAsync() ?? base.GetArgumentsAsync();
 
     /// <summary>Gives other host code of the run, such as a script's grants, the same services.</summary>
     public void ShareScope(FunctionContext other) =>
@@ -181,7 +169,6 @@ internal sealed class InvocationMiddleware(
         try
         {
             _hasRunCode = true;
-            Call.Batch?.Reads?.IsInMiddleware = false;
             var running = Filter?.RunAsync(host) ?? Deferred?.InvokeAsync() ?? RunForeignAsync();
             if (usesSql)
             {
@@ -195,7 +182,6 @@ internal sealed class InvocationMiddleware(
             if (!Owner.Gate.IsClosed)
             {
                 Call.Batch?.EndEvents();
-                Call.Batch?.Reads?.IsInMiddleware = true;
             }
         }
     }

@@ -30,14 +30,6 @@ internal sealed class KnownServices(IServiceProviderIsService known, IServicePro
             : known;
     }
 
-    /// <summary>Returns the services that take precedence over the body of a function.</summary>
-    /// <remarks>Earlier levels bind a pure HTTP function as a minimal API does in this container.</remarks>
-    public IServiceProviderIsService ForBodyOf(FunctionManifest function) =>
-        function is { Http.IsEmpty: false, Messages: false, Rpc: false, Tool: null }
-        && services.GetService<Behaviors>() is not { BindListsFromBody: true }
-            ? known
-            : this;
-
     public bool IsService(Type serviceType) => known.IsService(serviceType);
 
     public bool IsKeyedService(Type serviceType, object? serviceKey) =>
@@ -48,15 +40,7 @@ internal sealed class KnownServices(IServiceProviderIsService known, IServicePro
     public bool IsImplicitList(Type type) =>
         ElementOf(type) is { } element
         && (!IsService(element) || IsImplicitList(element))
-        && (!IsContract(element) || services.GetService<Behaviors>() is { BindListsFromBody: true })
         && !HasRegistration(type);
-
-    // Earlier levels inject an empty list of optional services.
-    private static bool IsContract(Type element) =>
-        element.IsAbstract
-        && !typeof(IEnumerable).IsAssignableFrom(element)
-        && !typeof(JsonNode).IsAssignableFrom(element)
-        && !element.IsDefined(typeof(JsonAttribute), inherit: false);
 
     private static Type? ElementOf(Type type) =>
         type.IsGenericType && Lists.Contains(type.GetGenericTypeDefinition())

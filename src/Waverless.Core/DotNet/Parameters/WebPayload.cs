@@ -5,6 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using System.Text.Unicode;
 using Waverless.Apps;
 using Waverless.Binary;
+using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -39,8 +40,8 @@ internal static class WebPayload
     /// <summary>Returns the contract that applies in place of a contract that code has passed.</summary>
     public static TInfo Resolve<TInfo>(FunctionContext context, TInfo declared)
         where TInfo : JsonTypeInfo =>
-        context.Resources.Environment.Contracts is { } host && IsRequest(context)
-            ? (TInfo)host.Replace(declared)
+        IsRequest(context)
+            ? (TInfo)context.Resources.Environment.Contracts.Replace(declared)
             : declared;
 
     /// <summary>
@@ -61,9 +62,7 @@ internal static class WebPayload
 
     private static byte[] WriteForCode<T>(FunctionContext context, T value, JsonTypeInfo type)
     {
-        var json = JsonCodec
-            .Of(type)
-            .WritePayload(value, isDeclared: true, context.Behaviors.Losses);
+        var json = JsonCodec.Of(type).WritePayload(value, isDeclared: true, LossPolicy.RefuseStale);
         return ScriptPeer.Of((context.Host as INodeHost)?.Catalog, context.Call.CalledBy).IsTyped
             ? ScriptValues.ToScript(json, value, type).ToArray()
             : json;

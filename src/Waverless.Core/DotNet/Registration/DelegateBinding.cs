@@ -199,10 +199,6 @@ internal sealed class DelegateBinding
         var source = ParameterSource.Of(parameter.Declaration);
         var isPlain = PayloadTypes.IsPlain(type) || PayloadTypes.IsStream(type);
         var text = name is null ? TextForm.None : QueryArgument.FormOf(parameter);
-        if (text == TextForm.None && known is KnownServices container)
-        {
-            known = container.ForBodyOf(_declaration.Manifest);
-        }
 
         return new(source?.Name ?? name, type.FullName, source?.Kind)
         {

@@ -336,9 +336,7 @@ public sealed class FunctionBuilder
         ]);
 
     /// <summary>
-    /// Includes the value of the key in key events, without the defaults of 1.2 up to 16 KiB.
-    /// Events for deleted keys contain
-    /// the last value.
+    /// Includes the value of the key in key events. Events for deleted keys contain the last value.
     /// </summary>
     public FunctionBuilder ValueAtEvent() => With(Manifest with { ValueAtEvent = true });
 

@@ -10,10 +10,11 @@ using Waverless.Runtime.Middleware;
 namespace Waverless.Runtime.Managed;
 
 /// <summary>A .NET function that the host has added.</summary>
-internal sealed partial class FunctionRegistration
+internal sealed class FunctionRegistration
 {
     private readonly FunctionDeclaration _declaration;
     private readonly Func<IServiceProviderIsService?, ManagedFunction> _bind;
+
     private ManagedFunction? _bound;
 
     private FunctionRegistration(
@@ -251,6 +252,16 @@ internal sealed partial class FunctionRegistration
                         _ => MiddlewareBinding.Bind(declaration, input, handler, write)
                     )
         );
+
+    /// <summary>Applies the attributes of the function's code.</summary>
+    private static FunctionRegistration Create(
+        FunctionBuilder builder,
+        Func<FunctionDeclaration, FunctionRegistration> create
+    )
+    {
+        var sources = builder.Declared.GeneratedSources ?? AttributeSource.Of(builder.Code);
+        return create(builder.Declare(AttributeSource.OfOneFunction(sources)));
+    }
 
     private static ArgumentException Invalid(
         FunctionDeclaration declaration,

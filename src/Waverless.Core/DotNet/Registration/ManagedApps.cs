@@ -18,8 +18,7 @@ internal static class ManagedApps
         IReadOnlyCollection<(string App, AppShare Share)>? shares = null,
         IReadOnlyCollection<AppBuilder>? settings = null,
         IReadOnlyCollection<(string App, PartitionRule Rule)>? rules = null,
-        TenantSettings? tenants = null,
-        bool keepsSpellings = false
+        TenantSettings? tenants = null
     )
     {
         var all = registrations.ToList();
@@ -49,8 +48,7 @@ internal static class ManagedApps
                         settings?.FirstOrDefault(one => one.Name == app),
                         [.. (shares ?? []).Where(item => item.App == app).Select(i => i.Share)],
                         RulesOf(app, functions, rules ?? []),
-                        tenants,
-                        keepsSpellings
+                        tenants
                     ),
                 StringComparer.Ordinal
             ),
@@ -139,8 +137,7 @@ internal static class ManagedApps
         AppBuilder? settings,
         ImmutableArray<AppShare> shares,
         ImmutableArray<PartitionRule> rules,
-        TenantSettings? tenants,
-        bool keepsSpellings
+        TenantSettings? tenants
     )
     {
         var functions = declared.ConvertAll(one => settings?.WithDefaults(one) ?? one.Manifest);
@@ -180,9 +177,7 @@ internal static class ManagedApps
             Rules = rules,
         };
         manifest = tenants?.Apply(manifest) ?? manifest;
-        manifest = KeyedApps.IsKeyed(manifest)
-            ? KeyedApps.Complete(manifest, declared, keepsSpellings)
-            : manifest;
+        manifest = KeyedApps.IsKeyed(manifest) ? KeyedApps.Complete(manifest, declared) : manifest;
         return AppPackage.Create(settings?.ApplyTo(manifest) ?? manifest);
     }
 }

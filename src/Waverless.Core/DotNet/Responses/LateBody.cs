@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Runtime.Managed.Rules;
 using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
@@ -50,7 +51,7 @@ internal static class LateBody
     /// <summary>Makes a blob the body, unless the caller can stream the blob or ignores the result.</summary>
     public static bool TryAddBlob(FunctionContext context, KvKey key)
     {
-        if (!context.Resources.Environment.Calls.NeedsBlobContent(context.Call))
+        if (!CallConvention.NeedsBlobContent(context.Call))
         {
             return false;
         }
@@ -77,7 +78,7 @@ internal static class LateBody
     /// <summary>Lets the repetitions of an idempotent call notice that its blob has changed.</summary>
     public static void PinBlob(FunctionContext context, KvKey key)
     {
-        if (context is not { Call.Participant: not null, Behaviors.KeepLargeResults: true })
+        if (context.Call.Participant is null)
         {
             return;
         }

@@ -1,6 +1,7 @@
 using Waverless.Diagnostics;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Runtime.Managed.Rules;
 
 namespace Waverless.Runtime.Managed;
 
@@ -72,7 +73,7 @@ internal static class InvocationOutcome
         var result = ResultOf(environment, context, exception, isHandled, caller);
         if (result.Status == InvocationStatus.Conflict || !IsRoutine(result.Status))
         {
-            result = environment.Failures.Attach(result, exception, context.Call.Trigger);
+            result = FailureMapping.Attach(result, exception, context.Call.Trigger);
         }
 
         return IsRoutine(result.Status)
@@ -95,7 +96,7 @@ internal static class InvocationOutcome
                     Invalid = refused.Invalid,
                 };
             case KvWriteException refused:
-                return context.Resources.Environment.Failures.OfWrite(refused, call.Address);
+                return FailureMapping.OfWrite(refused, call.Address);
             case StorageException { Error: StorageError.Unavailable } failure:
                 return InvocationResult.Fail(
                     InvocationStatus.Unavailable,

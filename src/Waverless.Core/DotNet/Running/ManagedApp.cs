@@ -41,9 +41,6 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     /// <inheritdoc/>
     public AppTraits Traits => field ??= TraitsOf(functions) with { PayloadTypes = this };
 
-    /// <inheritdoc/>
-    public bool ReturnsNull => environment.Calls.ReturnsNull;
-
     public ManagedFunction FunctionOf(Invocation call) => functions[call.FunctionIndex];
 
     public ManagedFunction? Find(FunctionAddress address) =>
@@ -72,10 +69,10 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
 
     /// <inheritdoc/>
     public JsonTypeInfo<T> ContractOf<T>(in InvocationResult result, JsonTypeInfo<T> declared) =>
-        environment.Contracts?.ContractOf(result, declared) ?? declared;
+        environment.Contracts.ContractOf(result, declared);
 
     public InvocationResult WithContracts(in InvocationResult result) =>
-        environment.Contracts?.AttachTo(result) ?? result;
+        environment.Contracts.AttachTo(result);
 
     /// <inheritdoc/>
     public ValueTask WarmAsync(int instances, CancellationToken ct) => ValueTask.CompletedTask;
@@ -227,9 +224,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
 
         watched?.End();
         LoggerCapture.End();
-        await context.Gate.CloseAsync(
-            result.Status == InvocationStatus.Cancelled && !context.Behaviors.TreatCancelledAsEnded
-        );
+        await context.Gate.CloseAsync(result.Status == InvocationStatus.Cancelled);
         if (call.IsEventTriggered && watched is { Event: null })
         {
             environment.Overdue.Remove(call);

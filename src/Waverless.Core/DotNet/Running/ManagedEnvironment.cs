@@ -32,7 +32,7 @@ internal sealed record ManagedEnvironment(
     /// <summary>The functions that receive messages from other systems.</summary>
     public SourceTarget[] SourceTargets { get; init; } = [];
 
-    /// <summary>Null if functions see the <c>TransactionScope</c> of a local caller.</summary>
+    /// <summary>Hides the <c>TransactionScope</c> of a local caller. Null if the host has no SQL.</summary>
     public AmbientSuppression? LeaveAmbient { get; init; }
 
     /// <summary>
@@ -43,19 +43,10 @@ internal sealed record ManagedEnvironment(
 
     public Behaviors Behaviors { get; init; } = new();
 
-    public ICallConvention Calls { get; init; } = new CallConvention();
+    /// <summary>Replaces the contracts that code passes with the host's, for HTTP requests.</summary>
+    public HostContracts Contracts { get; } = new(Json);
 
-    public IFailureMapping Failures { get; init; } = new FailureMapping();
-
-    public IEntityRules Entities { get; init; } = EntityRules.Instance;
-
-    /// <summary>Null if the contracts that code passes also apply to HTTP requests.</summary>
-    public HostContracts? Contracts { get; init; } = new(Json);
-
-    /// <summary>Returns the text of a part of a trigger's key. Null if the part is a hash.</summary>
-    public Func<ReadOnlySpan<byte>, string?> ReadKeyPart { get; init; } = KeyPart.Read;
-
-    public ContextRule Contexts { get; init; } = new(new());
+    public ContextRule Contexts { get; init; } = new();
 
     /// <summary>Creates a service scope with the carried values of an invocation.</summary>
     public IServiceScope CreateScope(Invocation call)

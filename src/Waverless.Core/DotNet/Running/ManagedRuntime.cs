@@ -34,7 +34,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
         _apps = all.Select(registration => registration.Address.App)
             .ToFrozenSet(StringComparer.Ordinal);
         _knownServices = KnownServices.Of(services);
-        var current = new ManagedEnvironment(
+        _environment = new ManagedEnvironment(
             services.GetRequiredService<IServiceScopeFactory>(),
             time,
             new DeadlineSourcePool(time, log),
@@ -44,16 +44,13 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
         {
             Behaviors = services.GetService<Behaviors>() ?? new(),
             Results = services.GetService<HostResults>() ?? new HostResults(),
-            Contexts = services.GetService<Invocations.ContextRule>() ?? new(new()),
+            Contexts = services.GetService<Invocations.ContextRule>() ?? new(),
             SourceTargets = [.. services.GetService<IEnumerable<SourceTarget>>() ?? []],
             HasClients = _knownServices?.IsService(typeof(Invocations.FunctionCaller)) == true,
             HasTransactions = _knownServices?.IsService(typeof(ITransactionScope)) == true,
             LeaveAmbient = services.GetService<AmbientSuppression>(),
         };
-        _environment = RuntimeAdapters.Apply(current);
-        _filters = _environment.Behaviors.RunFiltersInFunction
-            ? services.GetService<IWebFramework>()
-            : null;
+        _filters = services.GetService<IWebFramework>();
     }
 
     /// <inheritdoc/>

@@ -50,7 +50,7 @@ internal sealed class JoinedTimers(Func<string> app, INodeSource node, IWorkOutb
     ) =>
         Joins(out var run, isSend: false)
             ? ChangeAsync(run, new KvBatch().SetTimer(timer), partition)
-            : Timers.SetAsync(timer, partition, ct).Under(Commits.Behaviors);
+            : Timers.SetAsync(timer, partition, ct).EnsureCommittedAsync();
 
     public ValueTask<CommitResult> DeleteAsync(
         string name,
@@ -59,7 +59,7 @@ internal sealed class JoinedTimers(Func<string> app, INodeSource node, IWorkOutb
     ) =>
         Joins(out var run, isSend: false)
             ? ChangeAsync(run, new KvBatch().DeleteTimer(name), partition)
-            : Timers.DeleteAsync(name, partition, ct).Under(Commits.Behaviors);
+            : Timers.DeleteAsync(name, partition, ct).EnsureCommittedAsync();
 
     public ValueTask<CommitResult> FireNowAsync(
         string name,
@@ -68,7 +68,7 @@ internal sealed class JoinedTimers(Func<string> app, INodeSource node, IWorkOutb
     )
     {
         RefuseIfJoined("fire a timer");
-        return Timers.FireNowAsync(name, partition, ct).Under(Commits.Behaviors);
+        return Timers.FireNowAsync(name, partition, ct).EnsureCommittedAsync();
     }
 
     public ValueTask<TimerJob?> GetLastJobAsync(

@@ -299,14 +299,15 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
             record
             is not {
                 Kind: EventKind.Message,
-                Context: { PrefersTags: true, Baggage.Scoped: { } tenant }
+                Timing: DebounceTiming { IsUntagged: false } timing,
+                Context.Baggage.Scoped: { } tenant
             }
         )
         {
             return null;
         }
 
-        var slot = SlotOf(record with { Context = record.Context with { PrefersTags = false } });
+        var slot = SlotOf(record with { Timing = timing with { IsUntagged = true } });
         if (
             await FindAsync(await ReadPointerAsync(slot)) is not { Position.DueMs: > 0 } quiet
             || quiet.Record.Context.Baggage.Scoped != tenant

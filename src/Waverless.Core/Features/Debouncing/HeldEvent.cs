@@ -78,12 +78,16 @@ internal readonly record struct HeldEvent(EventPosition Position, EventRecord Re
             .. Encoding.UTF8.GetBytes(message.Context.For(partitionKey).FairnessKey ?? ""),
             0xFF,
             .. message.OrderingKey.Span,
-            .. TenantOf(message.Context),
+            .. TenantOf(message),
         ];
 
     // The stored slots of earlier records do not contain the tenant.
-    private static byte[] TenantOf(in WorkContext context) =>
-        context is { PrefersTags: true, Baggage.Scoped: { } tenant }
+    private static byte[] TenantOf(EventRecord message) =>
+        message
+            is {
+                Timing: not DebounceTiming { IsUntagged: true },
+                Context.Baggage.Scoped: { } tenant
+            }
             ? [0xFF, .. Encoding.UTF8.GetBytes(tenant)]
             : [];
 

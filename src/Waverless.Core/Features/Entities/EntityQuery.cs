@@ -10,9 +10,8 @@ namespace Waverless.Entities;
 
 /// <summary>An immutable query for entities of one type.</summary>
 /// <remarks>
-/// The query reads one index, and applies the other clauses in memory. Without the defaults of 1.2, the
-/// index must serve all comparisons and the order. A query of a partitioned type needs a partition key, or
-/// <see cref="AcrossPartitions"/>.
+/// The query reads one index, and applies the other clauses in memory. A query of a partitioned type
+/// needs a partition key, or <see cref="AcrossPartitions"/>.
 /// </remarks>
 /// <typeparam name="T">Type of the entity.</typeparam>
 public sealed class EntityQuery<T>
@@ -62,15 +61,10 @@ public sealed class EntityQuery<T>
         Sort(field, isDescending: true);
 
     /// <summary>Sorts equal entities by another property, after <see cref="OrderBy"/>.</summary>
-    /// <remarks>Without the defaults of 1.2, it continues a descending order as descending.</remarks>
     /// <param name="field">The property.</param>
     /// <exception cref="InvalidOperationException">The query is unsorted or descending.</exception>
     public EntityQuery<T> ThenBy([AllowNull] EntityField<T> field) =>
-        _source.Rules.ThenBy(
-            typeof(T).Name,
-            _query.IsDescending,
-            isDescending => SortFurther(field, isDescending)
-        );
+        SortFurther(field, isDescending: false);
 
     /// <summary>Like <see cref="ThenBy"/>, but after <see cref="OrderByDescending"/>.</summary>
     /// <param name="field">The property.</param>

@@ -40,7 +40,6 @@ public static class EntityStoreExtensions
     /// <param name="ct">Cancels the operation before the commit.</param>
     /// <exception cref="KvWriteException">
     /// Another entity has the same unique values, or the store refused the write.
-    /// Without the defaults of 1.2, the result reports this.
     /// </exception>
     public static ValueTask<CommitResult> SaveAsync<T>(
         this IKvStore store,
@@ -79,7 +78,6 @@ public static class EntityStoreExtensions
     /// <param name="ct">Cancels the operation before the commit.</param>
     /// <exception cref="KvWriteException">
     /// The entity or its unique values exist, or the store refused the write.
-    /// Without the defaults of 1.2, the result reports this.
     /// </exception>
     public static ValueTask<CommitResult> AddAsync<T>(
         this IKvStore store,
@@ -122,7 +120,6 @@ public static class EntityStoreExtensions
     /// <exception cref="InvalidOperationException">The updated entity has a different key.</exception>
     /// <exception cref="KvWriteException">
     /// The entity does not exist, or its new unique values do, or the store refused the write.
-    /// Without the defaults of 1.2, the result reports this.
     /// </exception>
     public static ValueTask<CommitResult> UpdateAsync<T>(
         this IKvStore store,

@@ -140,10 +140,6 @@ internal sealed class FormerRecords(CommitPipeline commits, TimeSpan retention)
         var target = message.Resolve(app);
         commits.Catalog.TryFind(target.App, target.Function, out var function);
         var isOwn = IsKeyIn(function, message.Payload.Span, message.PartitionKey);
-        if (!isOwn && !commits.Behaviors.StrictJobs)
-        {
-            return null;
-        }
 
         var places = await SearchAsync(
             target.App,

@@ -11,12 +11,6 @@ internal static class IdempotencyLimits
     /// <summary>Maximum length of a principal, in UTF-8 bytes.</summary>
     public const int PrincipalBytesMax = 1024;
 
-    /// <summary>
-    /// Maximum length of a stored response, in bytes, without <c>KeepLargeResults</c>. For longer
-    /// responses, only the fact that the call succeeded is stored.
-    /// </summary>
-    public const int ResponseBytesMax = 64 * 1024;
-
     /// <summary>Default time for which an idempotency key is stored.</summary>
     public static TimeSpan DefaultRetention { get; } = TimeSpan.FromHours(24);
 

@@ -36,7 +36,7 @@ internal sealed class IdempotentCalls(
                 invocation.Participant = new ResponseRecorder(
                     once,
                     invocation.Address,
-                    function.Plan.Find<IResultRules>()!
+                    commits.Limits
                 );
                 return starter.RunAsync(function, invocation, call.Slot, time.GetTimestamp(), ct);
             },
@@ -179,7 +179,6 @@ internal sealed class IdempotentCalls(
             return
                 match is null
                 && request.IsHttp
-                && commits.Behaviors.StrictJobs
                 && await SearchAsync(scope =>
                     IdempotencyScope.OfMessage(principal, function.Address, request.Key, scope)
                 )
@@ -357,9 +356,9 @@ internal sealed class IdempotentCalls(
 
     private static InvocationResult ResponseTooLarge(DeployedFunction function) =>
         InvocationResult.Fail(
-            function.Plan.Find<IResultRules>()!.MissingStatus,
+            InvocationStatus.TooLarge,
             $"A call to '{function.Address}' with the same idempotency key has taken effect, but its "
-                + $"response exceeded {IdempotencyLimits.ResponseBytesMax} bytes and was not stored."
+                + "response was too large to be stored."
         );
 
     private static InvocationResult Cancelled(DeployedFunction function) =>

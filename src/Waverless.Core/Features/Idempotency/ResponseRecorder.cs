@@ -8,7 +8,7 @@ namespace Waverless.Invocations.Idempotency;
 internal sealed class ResponseRecorder(
     IdempotentCall call,
     FunctionAddress function,
-    IResultRules rules
+    KvLimits limits
 ) : ICommitParticipant
 {
     public bool NeedsCommit => true;
@@ -16,10 +16,16 @@ internal sealed class ResponseRecorder(
     public byte[] IdentifyCall(PartitionId home) =>
         [.. call.RecordKey, .. call.Fingerprint.Normalized];
 
-    public void Prepare(in InvocationResult result) => rules.DemandStorable(function, result);
+    public void Prepare(in InvocationResult result)
+    {
+        if (StoredResults.Validate(function, result, limits) is { } tooLarge)
+        {
+            throw new InvocationRefusedException(tooLarge.Status, tooLarge.Error!);
+        }
+    }
 
     public void Append(Commit commit, PartitionId home, in InvocationResult result) =>
-        call.AddTo(commit, result, rules.ReceiptBytesMax);
+        call.AddTo(commit, result, limits.ResultBytesMax);
 
     public InvocationResult? Explain(in CommitResult failure) =>
         CommitFailures.ToResult(failure, function);

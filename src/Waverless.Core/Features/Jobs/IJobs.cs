@@ -5,7 +5,7 @@ namespace Waverless.Jobs;
 
 /// <summary>
 /// Runs functions as background jobs and tracks their status. Available through dependency injection.
-/// With the defaults of 1.2, it joins the transaction of a running function. Thread-safe.
+/// It joins the transaction of a running function. Thread-safe.
 /// </summary>
 /// <remarks>
 /// A job is a message with a status. The status is kept for 7 days after the job has ended, unless
@@ -91,7 +91,7 @@ public interface IJobs
     /// <summary>Returns a copy that enqueues jobs only if a transaction commits.</summary>
     /// <param name="transaction">An open Npgsql transaction in the database of <c>UsePostgres</c>.</param>
     /// <exception cref="InvalidOperationException">
-    /// The host lacks <c>UsePostgres</c> or the defaults of 1.2, or the transaction has ended.
+    /// The host lacks <c>UsePostgres</c>, or the transaction has ended.
     /// </exception>
     IJobs InTransaction(DbTransaction transaction) =>
         throw new NotSupportedException($"{GetType().Name} does not implement InTransaction.");

@@ -53,7 +53,7 @@ public sealed record Job
 
     /// <summary>
     /// Response of the function. Null if the function has not returned, or if the response is larger than
-    /// 512 KiB. In lists, and without the defaults of 1.2, that limit is 64 KiB.
+    /// 512 KiB. In lists, that limit is 64 KiB.
     /// </summary>
     public InvocationResult? Result { get; init; }
 

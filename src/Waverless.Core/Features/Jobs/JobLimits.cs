@@ -5,12 +5,6 @@ namespace Waverless.Jobs;
 /// <summary>Limits of jobs.</summary>
 internal static class JobLimits
 {
-    /// <summary>
-    /// Maximum size of a response that is stored with the status of its job, in bytes, without
-    /// <c>KeepLargeResults</c>.
-    /// </summary>
-    public const int ResultBytesMax = IdempotencyLimits.ResponseBytesMax;
-
     /// <summary>Total size of the results and payloads at which a page of jobs ends early.</summary>
     public const int PageBytesMax = 64 << 20;
 

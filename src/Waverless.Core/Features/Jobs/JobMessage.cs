@@ -86,7 +86,7 @@ internal static class JobMessage
 /// <summary>Supplies the keys of new jobs, and the rules that can refuse a job. Thread-safe.</summary>
 internal interface IJobKeySource
 {
-    IJobRules Rules { get; }
+    JobRules Rules { get; }
 
     /// <summary>Returns the unique part of a new job id.</summary>
     string NewKey();

@@ -24,7 +24,7 @@ internal sealed class JobRecords(
     TimeProvider time,
     TimeSpan retention,
     AppCatalog catalog,
-    IJobRules rules,
+    JobRules rules,
     JobRecorder recorder
 ) : IJobKeySource
 {
@@ -39,7 +39,7 @@ internal sealed class JobRecords(
     /// <summary>Time for which the status is kept after the job ends.</summary>
     public TimeSpan Retention => retention;
 
-    public IJobRules Rules => rules;
+    public JobRules Rules => rules;
 
     public JobRecorder Recorder => recorder;
 
@@ -198,7 +198,7 @@ internal sealed class JobRecords(
         var (record, tag) = (letter.Record, recorder.AfterRun(pending));
         if (tag.Caller is { } caller)
         {
-            rules.EndAttempt(commit, caller, record);
+            caller.EndAttempt(commit, record);
             var error = Encoding.UTF8.GetBytes(record.LastError ?? "");
             Reachable(caller, home.App, record.PartitionKey, record.CreatedMs)
                 .Reply(commit, home, hasSucceeded: false, record.StackTrace, error, record, NowMs);
@@ -265,7 +265,7 @@ internal sealed class JobRecords(
     {
         if (tag.Caller is { } caller)
         {
-            rules.EndAttempt(commit, caller, record);
+            caller.EndAttempt(commit, record);
             var type = ResponseHead.Join(result.ContentType, result.Head);
             Reachable(caller, home.App, record.PartitionKey, record.CreatedMs)
                 .Reply(commit, home, hasSucceeded: true, type, result.Body, record, NowMs);
@@ -273,17 +273,15 @@ internal sealed class JobRecords(
         }
 
         var now = Now;
-        var verdict = rules.Judge(new(home.App, function), tag, result);
-        var error = verdict.IsFailure
-            ? $"The function responded with status {result.HttpStatus}."
-            : null;
+        var hasFailed = result.HttpStatus >= 400;
+        var error = hasFailed ? $"The function responded with status {result.HttpStatus}." : null;
 
         Put(
             commit,
             tag,
             Describe(home, function, record, tag) with
             {
-                State = verdict.IsFailure ? JobState.Failed : JobState.Succeeded,
+                State = hasFailed ? JobState.Failed : JobState.Succeeded,
                 Attempts = record.Attempt + 1,
                 Progress = progress?.Value,
                 ProgressText = progress?.Text,
@@ -292,9 +290,9 @@ internal sealed class JobRecords(
                 StackTrace = null,
                 StartedAt = now - elapsed,
                 EndedAt = now,
-                Result = verdict.KeepsResult ? result : null,
+                Result = result,
                 ContinuedBy =
-                    error is not null && verdict.Continues
+                    error is not null
                         ? ContinueFailed(
                             commit,
                             tag,
@@ -304,7 +302,7 @@ internal sealed class JobRecords(
                                 record.WithFailure(NowMs, ErrorClass.Failed, error, null)
                             )
                         )
-                    : !verdict.IsFailure && tag.Then is { } next
+                    : tag.Then is { } next
                         ? Continue(
                             commit,
                             new JobId(tag.Key, home),

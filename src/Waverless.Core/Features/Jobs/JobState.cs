@@ -16,8 +16,8 @@ public enum JobState
     Succeeded = 3,
 
     /// <summary>
-    /// The last attempt failed, or, with the defaults of 1.2, the function responded with an HTTP status of
-    /// 400 or higher. The job runs again only if it has a dead letter that is replayed.
+    /// The last attempt failed, or the function responded with an HTTP status of 400 or higher.
+    /// The job runs again only if it has a dead letter that is replayed.
     /// </summary>
     Failed = 4,
 

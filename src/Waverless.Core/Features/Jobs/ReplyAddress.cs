@@ -29,6 +29,10 @@ internal sealed record ReplyAddress(FunctionAddress Workflow, int Partition, str
     public byte[] AttemptKeyOf(EventRecord call) =>
         Encoding.UTF8.GetBytes($"attempt/{Workflow}/{Id}/{Step:x}/{call.CreatedMs:x}");
 
+    /// <summary>Records in a commit that the attempt of a call has an outcome.</summary>
+    public void EndAttempt(Commit commit, EventRecord call) =>
+        commit.Delete(AttemptKeyOf(call), KeyArea.System);
+
     public byte[] Encode() => Encoding.UTF8.GetBytes(ToString());
 
     public override string ToString() =>

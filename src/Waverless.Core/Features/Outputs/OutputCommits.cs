@@ -32,16 +32,6 @@ internal sealed class OutputCommits(
     /// <exception cref="InvocationRefusedException">The chunk may not be stored.</exception>
     public async Task AppendAsync(List<string> texts, int bytes)
     {
-        if (run.Commits.Contexts.Formats.FindBelow(FormatLevel.Mailbox) is { } older)
-        {
-            // That node would neither expire nor erase the records. The status Unavailable would repeat
-            // the job's code without a limit.
-            throw new InvocationRefusedException(
-                InvocationStatus.Failed,
-                $"The cluster cannot store the output of '{run.Call.Address}' yet. {older.Reason}"
-            );
-        }
-
         var result = await RetriesOf(jobs)
             .RepeatAsync(
                 () => TryAppendAsync(texts, bytes),

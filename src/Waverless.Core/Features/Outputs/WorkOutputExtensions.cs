@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Serialization;
@@ -35,7 +36,7 @@ public static class WorkOutputExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        return Append(context, OutputText.Of(value, type, context.Behaviors.Losses));
+        return Append(context, OutputText.Of(value, type, LossPolicy.RefuseStale));
     }
 
     /// <inheritdoc cref="AppendJsonOutput{T}(FunctionContext, T, JsonTypeInfo{T})"/>

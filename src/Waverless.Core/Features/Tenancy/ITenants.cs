@@ -43,8 +43,8 @@ public interface ITenants
 
     /// <summary>Checks all lines of an export, and then writes them while the tenant is closed.</summary>
     /// <remarks>
-    /// After an interruption, the tenant stays closed until you repeat the call. With the defaults of 1.3,
-    /// imported work is paused until you resume the tenant with <c>IFlowControl</c>.
+    /// After an interruption, the tenant stays closed until you repeat the call. Imported work is paused
+    /// until you resume the tenant with <c>IFlowControl</c>.
     /// </remarks>
     /// <param name="tenant">Id of the tenant.</param>
     /// <param name="source">The lines. The stream stays open.</param>

@@ -246,8 +246,7 @@ internal sealed partial class AppTimers(
         CancellationToken ct
     )
     {
-        var context = commits.Contexts.OfHost(Scope);
-        context = context.PrefersTags ? context.WithLongKey(ownKey) : context;
+        var context = commits.Contexts.OfHost(Scope).WithLongKey(ownKey);
         await commits.OpenAsync(ready, app, ct);
         var home = Locate(partition).Home;
 

@@ -28,7 +28,7 @@ public interface ITimers
         throw new NotSupportedException($"{GetType().Name} does not support partition keys.");
 
     /// <summary>Sets a timer. A timer with the same name in the partition is replaced.</summary>
-    /// <remarks>With the defaults of 1.2, an unchanged timer keeps its next occurrence.</remarks>
+    /// <remarks>An unchanged timer keeps its next occurrence.</remarks>
     /// <param name="timer">The timer.</param>
     /// <param name="partition">The partition in which the timer fires. Default 0.</param>
     /// <param name="ct">Cancels the wait for the commit to start.</param>
@@ -39,8 +39,7 @@ public interface ITimers
     );
 
     /// <summary>
-    /// Deletes a timer that was set by code. Does nothing if the timer does not exist. With the
-    /// defaults of 1.2, its waiting events are removed.
+    /// Deletes a timer that was set by code, and its waiting events. Does nothing if it does not exist.
     /// </summary>
     /// <param name="name">The name of the timer.</param>
     /// <param name="partition">The partition of the timer. Default 0.</param>

@@ -21,10 +21,11 @@ namespace Waverless.Timers;
 /// <item><see cref="FiredAhead"/> (16 bytes), not in version 1.</item>
 /// </list>
 /// A timer without the last field is written as version 1. The cron expression is an
-/// <see cref="AnnotatedText"/> with the partition key. Earlier releases ignore it for the other kinds.
+/// <see cref="AnnotatedText"/> with the partition key.
 /// A cron timer that never fires is stored as a one-time timer at <see cref="NeverMs"/>, with its expression.
-/// A null character, the priority as one character, and the fairness key can follow the expression.
-/// Version 3 has the whole context instead, as length-prefixed tagged fields before the optional last field.
+/// A timer with a context has version 3, with length-prefixed tagged fields before the optional last field.
+/// In records of earlier releases, a null character, the priority and the fairness key can follow the
+/// expression instead.
 /// </remarks>
 internal sealed record TimerRecord
 {
@@ -106,18 +107,12 @@ internal sealed record TimerRecord
         var function = Encoding.UTF8.GetBytes(Function);
         var zone = Encoding.UTF8.GetBytes(When.Zone);
         var payload = Due is { } due ? due.Encode() : Payload;
-        var isTagged = Context.PrefersTags
-            ? !Context.IsEmpty
-            : Context.Baggage is { NeedsTags: true } or { Scoped: not null };
+        var isTagged = !Context.IsEmpty;
         var fields = isTagged ? ContextCodec.Encode(Context) : null;
-        var cron =
-            Context.HasFlow && !isTagged
-                ? $"{When.Cron}\0{(char)Context.Priority}{Context.FairnessKey}"
-                : When.Cron;
         var encoded = new byte[
             FixedBytes
                 + PrefixedLength(function.Length)
-                + AnnotatedText.Bytes(cron, PartitionKey)
+                + AnnotatedText.Bytes(When.Cron, PartitionKey)
                 + PrefixedLength(zone.Length)
                 + PrefixedLength(payload.Length)
                 + (fields is null ? 0 : PrefixedLength(fields.Length))
@@ -137,7 +132,7 @@ internal sealed record TimerRecord
         );
         var rest = encoded.AsSpan(FixedBytes);
         Append(ref rest, function);
-        rest = rest[AnnotatedText.Write(rest, cron, PartitionKey)..];
+        rest = rest[AnnotatedText.Write(rest, When.Cron, PartitionKey)..];
         Append(ref rest, zone);
         Append(ref rest, payload.Span);
         if (fields is not null)

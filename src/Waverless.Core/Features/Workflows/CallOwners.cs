@@ -44,7 +44,7 @@ internal sealed class CallOwners(CommitPipeline commits, JobRecords records) : I
     public void Retry(in EventChange change, EventRecord record, long dueMs)
     {
         var caller = change.Event.Job!.Caller!;
-        records.Rules.EndAttempt(change.Commit, caller, record);
+        caller.EndAttempt(change.Commit, record);
 
         // A throttled call is stored again with the same number of failed attempts.
         if (

@@ -60,7 +60,7 @@ internal static class WorkflowLimits
     /// <summary>
     /// Number of messages that a workflow collects in one commit before it starts a new commit.
     /// </summary>
-    public const int MessagesPerCommit = MessageLimits.MessagesMax / 2;
+    public const int MessagesPerCommit = 500;
 
     /// <summary>
     /// Number of writes that a workflow collects in one commit before it starts a new commit.

@@ -19,12 +19,8 @@ internal sealed partial class AppKvStore(
     BlobStore blobs,
     NodeReadiness ready,
     bool readsBlobs = false
-) : WorkSender, IPartitionedStore, IHasLossPolicy
+) : WorkSender, IPartitionedStore
 {
-    public LossPolicy Losses => commits.Behaviors.Losses;
-
-    public Behaviors Behaviors => commits.Behaviors;
-
     public string App => app;
 
     public CommitPipeline Commits => commits;
@@ -206,7 +202,7 @@ internal sealed partial class AppKvStore(
     {
         using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(batch);
-        Losses.Report(batch.Loss);
+        LossPolicy.RefuseStale.Report(batch.Loss);
         var context = app == PartitionId.MetadataApp ? default : commits.Contexts.OfHost(Scope);
         var write =
             IsOpen && !commits.Catalog.Plugins.NeedCheck(app, batch, call: null)
@@ -214,7 +210,9 @@ internal sealed partial class AppKvStore(
                 : CommitWhenReadyAsync(batch, context, ct);
 
         // The node checks the results of its own writes to the metadata.
-        return batch.IsSingle && app != PartitionId.MetadataApp ? write.Under(Behaviors) : write;
+        return batch.IsSingle && app != PartitionId.MetadataApp
+            ? write.EnsureCommittedAsync()
+            : write;
     }
 
     public async ValueTask<int> GetPartitionAsync(KvKey key, CancellationToken ct = default)

@@ -201,7 +201,6 @@ internal sealed class CommitPipeline(
             ?.Run(backlog, Quotas);
         refusal ??= AddMessages(snapshot, app, partition, commit, origin, nowMs, ref delayed);
         refusal ??= AddRecords(snapshot, app, commit, origin, nowMs);
-        refusal ??= Contexts.Formats.Check(commit, snapshot.Plugins);
 
         var built = new BuiltCommit(commit, mark, app, home, partition, snapshot, nowMs, delayed);
         if (refusal is not null)
@@ -465,8 +464,7 @@ internal sealed class CommitPipeline(
 
         // A commit without a condition would wake the message's lane.
         trial.RequireAbsent("trial"u8, KeyArea.System);
-        return AddMessages(snapshot, app, home, trial, origin, NowMs, ref delayed)
-            ?? Contexts.Formats.Check(trial, snapshot.Plugins);
+        return AddMessages(snapshot, app, home, trial, origin, NowMs, ref delayed);
     }
 
     private CommitResult? AddMessages(
@@ -569,8 +567,7 @@ internal sealed class CommitPipeline(
         return FeatureRecords.Append(
             commit,
             records,
-            new(snapshot, app, origin.InheritedKey, origin.Context, nowMs),
-            Contexts
+            new(snapshot, app, origin.InheritedKey, origin.Context, nowMs)
         );
     }
 

@@ -5,9 +5,6 @@ using Waverless.Scheduling.Warming;
 
 namespace Waverless.Kv;
 
-/// <summary>Limits the values in a function's events to <see cref="EventRecord.ValueBytesMax"/>.</summary>
-internal interface IShortValues : IPlugin;
-
 /// <summary>Stores the events of triggers with <see cref="TriggerTarget.IsHeld"/>.</summary>
 internal interface ITriggerHold : IPlugin
 {
@@ -158,7 +155,7 @@ internal readonly ref struct EventMatcher(
         }
         else if (target.ValueAtEvent)
         {
-            payload = TakesWhole(target) ? EventRecordCodec.WholeValue : default;
+            payload = EventRecordCodec.WholeValue;
             flags = operation.Tag.IsPut() ? EventFlags.None : EventFlags.WantsOldValue;
         }
 
@@ -224,14 +221,8 @@ internal readonly ref struct EventMatcher(
         return record;
     }
 
-    private bool CarriesValue(TriggerTarget target, in CommitOperation operation) =>
-        target.ValueAtEvent
-        && operation.Tag.IsPut()
-        && (operation.Value.Length <= EventRecord.ValueBytesMax || TakesWhole(target));
-
-    private bool TakesWhole(TriggerTarget target) =>
-        pipeline.Catalog.TryFind(target.Function.App, target.Function.Function, out var function)
-        && function.Plan.Find<IShortValues>() is null;
+    private static bool CarriesValue(TriggerTarget target, in CommitOperation operation) =>
+        target.ValueAtEvent && operation.Tag.IsPut();
 
     /// <summary>
     /// Returns the key in the form <c>@app/key</c>, which functions of other apps use to read it.

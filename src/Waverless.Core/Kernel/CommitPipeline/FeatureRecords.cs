@@ -34,11 +34,9 @@ internal static class FeatureRecords
     public static CommitResult? Append(
         Commit commit,
         IReadOnlyList<RecordChange> changes,
-        RecordWriter writer,
-        ContextRule contexts
+        RecordWriter writer
     )
     {
-        writer = writer with { Context = contexts.Narrow(writer.Context, $"A {changes[0].Kind}") };
         if (
             changes.Count > RecordChange.CountMax
             && changes.CountBy(one => one.Kind).MaxBy(kind => kind.Value)

@@ -9,14 +9,12 @@ namespace Waverless.Kv;
 /// <param name="commits">The node's pipeline.</param>
 /// <param name="blobs">Deletes the key's blobs.</param>
 /// <param name="tasks">Provides the delays.</param>
-/// <param name="reach">Selects the copies to erase.</param>
 /// <param name="isBuiltIn">Whether the engine handles an <see cref="Erasure"/>.</param>
 /// <param name="isLayoutStable">Returns whether no repartitioning of an app is running.</param>
 internal sealed class KeyEraser(
     CommitPipeline commits,
     BlobCollector blobs,
     BackgroundTasks tasks,
-    IErasureReach reach,
     bool isBuiltIn,
     Func<string, ValueTask<bool>> isLayoutStable
 )
@@ -26,6 +24,9 @@ internal sealed class KeyEraser(
 
     /// <summary>Number of commits that are searched in steps. The first step covers all older ones.</summary>
     private const int CommitsMax = 128 * 1024;
+
+    /// <summary>Maximum wait for the events of a key to run before their values are erased.</summary>
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan FirstPollDelay = TimeSpan.FromMilliseconds(2);
 
@@ -133,7 +134,7 @@ internal sealed class KeyEraser(
 
             // Dumps outlive every retention, and any failure of the sharing apps can quote the values.
             var sharing = commits.Catalog.AppsWithAccessTo(home.App).ToHashSet();
-            foreach (var app in reach.AppsToRedact(commits.Catalog, home.App))
+            foreach (var app in commits.Catalog.AppsWithAccessTo(home.App, includesHost: true))
             {
                 UsedKeys? used = sharing.Contains(app) ? null : UsedKeys.OfWholeApp(home.App);
                 await (Failures?.RedactAsync(app, used) ?? Task.CompletedTask);
@@ -161,15 +162,11 @@ internal sealed class KeyEraser(
             await PollAsync(
                 async () =>
                     (await SendAsync(partition, drain, ct)).Status != CommitStatus.ConditionFailed,
-                reach.DrainTimeout,
+                DrainTimeout,
                 ct
             );
-            var result = await SendAsync(partition, drain with { Step = reach.EventStep }, ct);
-            if (result.Status == CommitStatus.ConditionFailed)
-            {
-                reach.OnValuesKept(partition.App);
-            }
-            else if (!result.IsCommitted)
+            var result = await SendAsync(partition, drain with { Step = ErasureStep.Events }, ct);
+            if (!result.IsCommitted && result.Status != CommitStatus.ConditionFailed)
             {
                 return Incomplete(key, result.Reason, result.Code);
             }

@@ -7,53 +7,45 @@ namespace Waverless.Runtime;
 /// <summary>An event that started an invocation, alone or in a batch with others.</summary>
 public sealed class FunctionEvent
 {
-    private readonly EventRecord _record;
     private readonly EventBatch? _batch;
     private bool _hidesBlob;
 
     internal FunctionEvent(EventRecord record, EventId id, EventBatch? batch = null, int index = 0)
     {
-        _record = record;
+        Record = record;
         _batch = batch;
         Index = index;
         Id = id;
     }
 
     /// <summary>Id of the event. All attempts have the same id.</summary>
-    public EventId Id
-    {
-        get
-        {
-            _batch?.Reads?.Inspect(Index);
-            return field;
-        }
-    }
+    public EventId Id { get; }
 
     /// <summary>Kind of the event.</summary>
-    public EventKind Kind => Inspected.Kind;
+    public EventKind Kind => Record.Kind;
 
     /// <summary>Headers that the sender has set or inherited. Names ignore case.</summary>
-    public IReadOnlyDictionary<string, string> Headers => Inspected.Context.Baggage.Headers;
+    public IReadOnlyDictionary<string, string> Headers => Record.Context.Baggage.Headers;
 
     /// <summary>Id of the signed-in user whose request has led to the event. Null if unknown.</summary>
-    public string? CallerId => Inspected.Context.Baggage[BaggageTag.Caller];
+    public string? CallerId => Record.Context.Baggage[BaggageTag.Caller];
 
     /// <summary>
     /// Number of the current attempt, starting at 1. Increases with each failed attempt.
     /// </summary>
-    public int Attempt => Inspected.Attempt + 1;
+    public int Attempt => Record.Attempt + 1;
 
     /// <summary>
     /// Key that was written or deleted, or that expired. Null if this is not a key event.
     /// </summary>
-    public KvKey? Key => Record.Kind.IsKeyChange() ? new KvKey(_record.LocalKey) : default(KvKey?);
+    public KvKey? Key => Record.Kind.IsKeyChange() ? new KvKey(Record.LocalKey) : default(KvKey?);
 
     /// <summary>
     /// Revision number of the commit that changed the key. 0 if this is not a key event.
     /// </summary>
     public ulong Revision =>
         !Kind.IsKeyChange() ? 0
-        : _record.KeyRevision != 0 ? _record.KeyRevision
+        : Record.KeyRevision != 0 ? Record.KeyRevision
         : Id.Revision;
 
     /// <summary>
@@ -61,18 +53,17 @@ public sealed class FunctionEvent
     /// returns the removed value.
     /// </summary>
     /// <remarks>
-    /// The value is available only if the function declares <c>value: at_event</c> and the value is
-    /// at most 16 KiB long. Otherwise the property is null, and the function must read the key.
-    /// With the defaults of 1.2, the value can have any length, and is null for a blob.
+    /// The value is available only if the function declares <c>value: at_event</c> and the key is
+    /// no blob. Otherwise the property is null, and the function must read the key.
     /// </remarks>
     public ReadOnlyMemory<byte>? Value =>
         (Record.Flags & EventFlags.HasValue) != 0
-        && !(_hidesBlob && BlobDescriptor.Decode(_record.Payload.Span) is not null)
-            ? _record.Payload
+        && !(_hidesBlob && BlobDescriptor.Decode(Record.Payload.Span) is not null)
+            ? Record.Payload
             : default(ReadOnlyMemory<byte>?);
 
     /// <summary>Payload of a message or timer. Empty for key events.</summary>
-    public ReadOnlyMemory<byte> Payload => Record.Kind.IsKeyChange() ? default : _record.Body;
+    public ReadOnlyMemory<byte> Payload => Record.Kind.IsKeyChange() ? default : Record.Body;
 
     /// <summary>Reason passed to <see cref="Fail"/>. Null if the event has not failed.</summary>
     public string? Failure => _batch?.FailureOf(this);
@@ -103,28 +94,12 @@ public sealed class FunctionEvent
         _batch.Fail(this, InvocationResult.Fail(InvocationStatus.Failed, reason));
     }
 
-    internal EventRecord Record
-    {
-        get
-        {
-            _batch?.Reads?.Add(Index);
-            return _record;
-        }
-    }
+    internal EventRecord Record { get; }
 
     internal EventBatch? Batch => _batch;
 
     /// <summary>Index of the event in its batch.</summary>
     internal int Index { get; }
-
-    private EventRecord Inspected
-    {
-        get
-        {
-            _batch?.Reads?.Inspect(Index);
-            return _record;
-        }
-    }
 
     /// <summary>Keeps the descriptors of blobs out of <see cref="Value"/>.</summary>
     internal static IReadOnlyList<FunctionEvent> HideBlobs(IReadOnlyList<FunctionEvent> events)

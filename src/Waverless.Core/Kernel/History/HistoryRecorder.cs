@@ -28,12 +28,6 @@ internal sealed class HistoryRecorder(
     /// <summary>The invocations of a closed tenant are not recorded.</summary>
     public Lockouts? Lockouts { get; init; }
 
-    /// <summary>Whether entries contain the keys by which an erasure finds them.</summary>
-    public bool RecordsKeys { get; init; }
-
-    /// <inheritdoc cref="Compatibility.Behaviors.PropagateContext"/>
-    public bool RecordsContext { get; init; }
-
     /// <summary>Returns the history id of an invocation on this node.</summary>
     public HistoryId IdOf(Invocation call) => IdOf(call.Id);
 
@@ -159,7 +153,7 @@ internal sealed class HistoryRecorder(
         }
 
         var key = isFull && sensitive is null ? RecordedCaller.KeyOf(function, call) : null;
-        var context = RecordedCaller.ContextOf(call, RecordsContext);
+        var context = RecordedCaller.ContextOf(call);
         var tenant = RecordedCaller.TenantOf(function, call);
         var ended = failure ?? result;
         return new HistoryEntry
@@ -172,7 +166,7 @@ internal sealed class HistoryRecorder(
             Partition = call.Home.Number,
             PartitionKey = key,
             LacksCaller =
-                RecordedCaller.IsIncomplete(function, call, key, RecordsContext)
+                RecordedCaller.IsIncomplete(function, call, key)
                 || !(isFull || context.Baggage.IsEmpty),
             Context = isFull
                 ? context with
@@ -196,7 +190,7 @@ internal sealed class HistoryRecorder(
             Lines = isFull ? end.Lines ?? [] : [],
             IsRedacted = !isFull,
             IsMasked = isMasked,
-            Keys = RecordsKeys && isFull ? KeysOf(end) : null,
+            Keys = isFull ? KeysOf(end) : null,
         };
     }
 

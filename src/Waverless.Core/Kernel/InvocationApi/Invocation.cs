@@ -167,7 +167,7 @@ public sealed class Invocation : IStrand, IInvocationStart
 
     /// <summary>
     /// Id of the signed-in user whose request has led to the work: the claim <c>sub</c>, the name
-    /// identifier or the name. Null if there is no such user, and without the defaults of 1.2.
+    /// identifier or the name. Null if there is no such user.
     /// </summary>
     public string? CallerId => CurrentBaggage[BaggageTag.Caller];
 
@@ -422,15 +422,12 @@ public sealed class Invocation : IStrand, IInvocationStart
     private Details? DetailsFor(bool hasValue) =>
         hasValue ? LazyInitializer.EnsureInitialized(ref _details, static () => new()) : _details;
 
-    private Baggage BaggageIn(EventBatch batch)
-    {
-        var own = batch
-            .Pending[Math.Max(0, batch.Current)]
-            .Record.Context.Baggage.With(BaggageTag.Scoped, Context.Baggage.Scoped);
-        return batch.Current != EventBatch.AllEvents
-            ? own
-            : batch.Reads?.AddBaggage(own, Context.Baggage) ?? Context.Baggage;
-    }
+    private Baggage BaggageIn(EventBatch batch) =>
+        batch.IsInEvent
+            ? batch
+                .Pending[batch.Current]
+                .Record.Context.Baggage.With(BaggageTag.Scoped, Context.Baggage.Scoped)
+            : Context.Baggage;
 
     /// <summary>The values that the invocation of a plain event does not have.</summary>
     private sealed class Details

@@ -117,14 +117,13 @@ public sealed class InvocationRequest
     /// </summary>
     /// <value>
     /// At most 1,024 bytes. Default: null. Calls without a principal share one set of idempotency
-    /// keys per trigger kind. With the defaults of 1.2, each <see cref="User"/> has its own set.
+    /// keys per trigger kind. Each <see cref="User"/> has its own set.
     /// </value>
     public string? Principal { get; init; }
 
     /// <summary>
     /// User for whom host code calls the function. The function receives it in the same way as the
-    /// user of an HTTP request. With the defaults of 1.2, the user must satisfy the function's authorization
-    /// policy. Otherwise, the caller must check whether the user may call the function.
+    /// user of an HTTP request. The user must satisfy the function's authorization policy.
     /// </summary>
     /// <value>Default: null.</value>
     public ClaimsPrincipal? User

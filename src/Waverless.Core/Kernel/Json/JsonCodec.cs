@@ -14,7 +14,10 @@ namespace Waverless.Serialization;
 /// </summary>
 internal sealed class JsonCodec
 {
-    private readonly Cache _cache;
+    private static readonly ConditionalWeakTable<JsonTypeInfo, JsonCodec> Codecs = [];
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, WholeContract> Contracts =
+    [];
+
     private readonly JsonTypeInfo _declared;
     private readonly bool _isStored;
     private readonly bool _checksSubtypes;
@@ -31,14 +34,13 @@ internal sealed class JsonCodec
 
     private JsonCodec(
         JsonTypeInfo declared,
-        Cache cache,
         bool isStored,
         bool isWhole = false,
         bool canBeStale = false,
         IStateMembers? state = null
     )
     {
-        (_cache, _canBeStale) = (cache, canBeStale);
+        _canBeStale = canBeStale;
         (_declared, Contract, _isStored) = (declared, declared, isStored);
         _base = new(() => PolymorphicBase.Find(declared), LazyThreadSafetyMode.PublicationOnly);
         if (isWhole || declared.Options.TypeInfoResolver is null)
@@ -61,11 +63,8 @@ internal sealed class JsonCodec
             if (!isWriteOnly && IsFromResolver(declared))
             {
                 var whole = isStored
-                    ? new WholeContract(declared.Options, isStored, cache.SkipsReadOnly, state)
-                    : cache.Contracts.GetValue(
-                        declared.Options,
-                        one => new(one, isStored: false, cache.SkipsReadOnly)
-                    );
+                    ? new WholeContract(declared.Options, isStored, state)
+                    : Contracts.GetValue(declared.Options, static one => new(one, isStored: false));
                 var extended = whole.Options.GetTypeInfo(declared.Type);
                 var own = whole.TraitsOf(extended);
 
@@ -122,19 +121,9 @@ internal sealed class JsonCodec
     /// <summary>Whether a value can contain an <see cref="IAsyncEnumerable{T}"/>.</summary>
     public bool HasAsyncSequence { get; }
 
-    /// <summary>Whether the codec has the current rule of <see cref="ReadOnlyMembers"/>.</summary>
-    public bool IsCurrent => _cache == Cache.Current;
-
     /// <summary>Returns the codec for payloads and values of keys.</summary>
-    public static JsonCodec Of(JsonTypeInfo type)
-    {
-        var current = Cache.Current;
-        return current.Codecs.GetOrAdd(
-            type,
-            static (type, cache) => new JsonCodec(type, cache, isStored: false),
-            current
-        );
-    }
+    public static JsonCodec Of(JsonTypeInfo type) =>
+        Codecs.GetOrAdd(type, static type => new JsonCodec(type, isStored: false));
 
     /// <summary>Creates a codec for values that are always read as the same type.</summary>
     /// <param name="type">Contract of the values.</param>
@@ -146,7 +135,7 @@ internal sealed class JsonCodec
         bool isWhole,
         bool canBeStale,
         IStateMembers? state
-    ) => new(type, Cache.Current, isStored: true, isWhole, canBeStale, state);
+    ) => new(type, isStored: true, isWhole, canBeStale, state);
 
     /// <summary>Serializes a value.</summary>
     /// <exception cref="NotSupportedException">The policy refuses a loss.</exception>
@@ -279,7 +268,7 @@ internal sealed class JsonCodec
     private static JsonCodec Cached<T>(JsonTypeInfo<T> type)
     {
         ArgumentNullException.ThrowIfNull(type);
-        return Last<T>.Codec is { IsCurrent: true } last && last._declared == type
+        return Last<T>.Codec is { } last && last._declared == type
             ? last
             : Last<T>.Codec = Of(type);
     }
@@ -472,21 +461,6 @@ internal sealed class JsonCodec
                 ? failure.Message
                 : loss;
         }
-    }
-
-    /// <summary>The codecs and contracts for one rule of <see cref="ReadOnlyMembers"/>.</summary>
-    private sealed class Cache
-    {
-        private static readonly Cache Restoring = new();
-        private static readonly Cache Skipping = new();
-
-        public static Cache Current => ReadOnlyMembers.AreSkipped ? Skipping : Restoring;
-
-        public bool SkipsReadOnly => this == Skipping;
-
-        public ConditionalWeakTable<JsonTypeInfo, JsonCodec> Codecs { get; } = [];
-
-        public ConditionalWeakTable<JsonSerializerOptions, WholeContract> Contracts { get; } = [];
     }
 
     /// <summary>Avoids the table lookup. Most types have only one contract.</summary>

@@ -29,7 +29,6 @@ internal sealed class WholeContract
     private readonly ConcurrentDictionary<Type, ContractTraits> _traits = [];
     private readonly JsonSerializerOptions _declared;
     private readonly bool _isStored;
-    private readonly bool _skipsReadOnly;
     private readonly IStateMembers? _state;
 
     /// <param name="declared">Options with a resolver.</param>
@@ -37,17 +36,12 @@ internal sealed class WholeContract
     /// Whether values are always read as the type with which they were written. Otherwise, a value of an
     /// abstract type is accepted, because the receiver can read it as another type.
     /// </param>
-    /// <param name="skipsReadOnly">Whether read-only members keep the values of the constructor.</param>
     /// <param name="state">Get-only members that are known to be state. Null if there are none.</param>
-    public WholeContract(
-        JsonSerializerOptions declared,
-        bool isStored,
-        bool skipsReadOnly,
-        IStateMembers? state = null
-    )
+    public WholeContract(JsonSerializerOptions declared, bool isStored, IStateMembers? state = null)
     {
         _state = state;
-        (_declared, _isStored, _skipsReadOnly) = (declared, isStored, skipsReadOnly);
+        _declared = declared;
+        _isStored = isStored;
         Options = new JsonSerializerOptions(declared)
         {
             IncludeFields = true,
@@ -204,7 +198,7 @@ internal sealed class WholeContract
             if (
                 !IsRestored(property, info)
                 && !IsInfrastructure(property)
-                && !(ReadOnlyMembers.OptionFor(info.Type) ?? _skipsReadOnly)
+                && !ReadOnlyMembers.AreSkipped(info.Type)
             )
             {
                 traits |= AddSetter(property, info);

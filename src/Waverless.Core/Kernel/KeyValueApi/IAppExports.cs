@@ -24,8 +24,8 @@ public interface IAppExports
 
     /// <summary>Checks all lines of an export, and then writes them while the app is closed.</summary>
     /// <remarks>
-    /// After an interruption, the app stays closed until you repeat the call. With the defaults of 1.3,
-    /// imported work is paused until you resume the app with <c>IFlowControl</c>.
+    /// After an interruption, the app stays closed until you repeat the call. Imported work is paused
+    /// until you resume the app with <c>IFlowControl</c>.
     /// </remarks>
     /// <param name="app">Name of the app.</param>
     /// <param name="source">The lines.</param>

@@ -1,13 +1,14 @@
 using System.Buffers;
 using System.Data.Common;
+using System.Runtime.CompilerServices;
 using Waverless.Invocations;
 
 namespace Waverless.Kv;
 
 /// <summary>
 /// Gives access to the keys of one app. Inject <c>IKvStore</c> for the app of the running function or the
-/// host's only app, and <c>[FromKeyedServices("shop")] IKvStore</c> for any app. With the defaults of 1.2,
-/// the store joins the transaction of a running function.
+/// host's only app, and <c>[FromKeyedServices("shop")] IKvStore</c> for any app. The store joins the
+/// transaction of a running function.
 /// </summary>
 /// <remarks>
 /// A write by host code triggers functions in the same way as a write by a function. Host code can
@@ -44,14 +45,8 @@ public interface IKvStore
     /// <param name="range">Range to read.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
-    ValueTask<KvPage> ScanAsync(in KvRange range, CancellationToken ct) =>
+    ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct = default) =>
         ScanAsync(range, DecoratedStore.WholeAppOf(this), ct);
-
-    // The overloads without a partition have no optional parameters, and some take an argument with `in`.
-    // Otherwise, calls that compile with 1.3.0 would be ambiguous in C# 12, which ignores priorities.
-
-    /// <inheritdoc cref="ScanAsync(in KvRange, CancellationToken)"/>
-    ValueTask<KvPage> ScanAsync(in KvRange range) => ScanAsync(in range, CancellationToken.None);
 
     /// <summary>
     /// Reads one page of a range in one partition, in key order. All entries of the page come from the
@@ -64,7 +59,7 @@ public interface IKvStore
     /// </param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
-    ValueTask<KvPage> ScanAsync(KvRange range, int partition = 0, CancellationToken ct = default);
+    ValueTask<KvPage> ScanAsync(KvRange range, int partition, CancellationToken ct = default);
 
     /// <summary>
     /// Reads one page of a range in key order or in reverse order. Returns a continuation token for
@@ -143,11 +138,8 @@ public interface IKvStore
     /// <summary>Returns the revision of the latest commit of an app that has one partition.</summary>
     /// <exception cref="InvalidOperationException">The app has several partitions.</exception>
     /// <inheritdoc cref="GetRevisionAsync(int, CancellationToken)"/>
-    ValueTask<Revision> GetRevisionAsync(CancellationToken ct) =>
+    ValueTask<Revision> GetRevisionAsync(CancellationToken ct = default) =>
         GetRevisionAsync(DecoratedStore.WholeAppOf(this), ct);
-
-    /// <inheritdoc cref="GetRevisionAsync(CancellationToken)"/>
-    ValueTask<Revision> GetRevisionAsync() => GetRevisionAsync(CancellationToken.None);
 
     /// <summary>
     /// Returns the revision of the latest commit. Later reads, scans and queries contain all changes up
@@ -157,25 +149,20 @@ public interface IKvStore
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>The revision. The default value if the partition has no commits.</returns>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
-    ValueTask<Revision> GetRevisionAsync(int partition = 0, CancellationToken ct = default) =>
+    ValueTask<Revision> GetRevisionAsync(int partition, CancellationToken ct = default) =>
         throw new NotSupportedException($"{GetType().Name} cannot return its revision.");
 
     /// <summary>Returns every change after a revision, in an app that has one partition.</summary>
     /// <exception cref="InvalidOperationException">The app has several partitions.</exception>
     /// <inheritdoc cref="WatchAsync(Revision, int, CancellationToken)"/>
-    IAsyncEnumerable<KvChange> WatchAsync(Revision after, CancellationToken ct) =>
-        WatchAsync(after, DecoratedStore.WholeAppOf(this), ct);
+    [OverloadResolutionPriority(1)]
+    IAsyncEnumerable<KvChange> WatchAsync(
+        Revision after = default,
+        CancellationToken ct = default
+    ) => WatchAsync(after, DecoratedStore.WholeAppOf(this), ct);
 
     /// <inheritdoc cref="WatchAsync(Revision, CancellationToken)"/>
-    IAsyncEnumerable<KvChange> WatchAsync(Revision after) =>
-        WatchAsync(after, CancellationToken.None);
-
-    /// <inheritdoc cref="WatchAsync(Revision, CancellationToken)"/>
-    IAsyncEnumerable<KvChange> WatchAsync(in CancellationToken ct) =>
-        WatchAsync(after: default, ct);
-
-    /// <inheritdoc cref="WatchAsync(Revision, CancellationToken)"/>
-    IAsyncEnumerable<KvChange> WatchAsync() => WatchAsync(after: default, CancellationToken.None);
+    IAsyncEnumerable<KvChange> WatchAsync(CancellationToken ct) => WatchAsync(after: default, ct);
 
     /// <summary>
     /// Returns every change after a revision in order and without gaps, until the watch is
@@ -231,7 +218,7 @@ public interface IKvStore
     /// <summary>Returns a copy that sends messages only if a transaction commits.</summary>
     /// <param name="transaction">An open Npgsql transaction in the database of <c>UsePostgres</c>.</param>
     /// <exception cref="InvalidOperationException">
-    /// The host lacks <c>UsePostgres</c> or the defaults of 1.2, or the transaction has ended.
+    /// The host lacks <c>UsePostgres</c>, or the transaction has ended.
     /// </exception>
     IKvStore InTransaction(DbTransaction transaction) =>
         throw new NotSupportedException($"{GetType().Name} does not implement InTransaction.");

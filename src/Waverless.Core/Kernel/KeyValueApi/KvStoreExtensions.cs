@@ -5,7 +5,7 @@ using Waverless.Concurrency;
 namespace Waverless.Kv;
 
 /// <summary>Convenience methods for <see cref="IKvStore"/>.</summary>
-/// <remarks>With the defaults of 1.2, a refused write throws <see cref="KvWriteException"/>.</remarks>
+/// <remarks>A refused write throws <see cref="KvWriteException"/>.</remarks>
 public static class KvStoreExtensions
 {
     /// <summary>Returns a key with its value. Null if the key is absent.</summary>

@@ -12,7 +12,7 @@ namespace Waverless.Kv;
 /// support ahead-of-time compilation. The other overloads use reflection and the web defaults of
 /// System.Text.Json.
 /// </summary>
-/// <remarks>With the defaults of 1.2, a refused write throws <see cref="KvWriteException"/>.</remarks>
+/// <remarks>A refused write throws <see cref="KvWriteException"/>.</remarks>
 public static class KvStoreJsonExtensions
 {
     /// <summary>

@@ -18,8 +18,8 @@ public enum KvChangeKind
 /// <param name="Kind">Kind of the change.</param>
 /// <param name="Key">The key.</param>
 /// <param name="Value">
-/// The new value. Null if the key was deleted, or if the value is longer than 4 KiB or, with the
-/// defaults of 1.2, a blob. Read the key to get such a value.
+/// The new value. Null if the key was deleted, or if the value is a blob or longer than 4 KiB.
+/// Read the key to get such a value.
 /// </param>
 public sealed record KvChange(
     Revision Revision,

@@ -36,7 +36,7 @@ internal sealed class IndexBuilds(
         var catalog = new EntityCatalog();
         var declared = services
             .GetRequiredService<AppSources>()
-            .FunctionsFor(services.GetRequiredService<Behaviors>())
+            .MarkTenantKeys()
             .SelectMany(function =>
                 function.Entities.Select(kind => new RegisteredEntity(function.Address.App, kind))
             );

@@ -17,13 +17,9 @@ internal static class HostTenantContexts
             return null;
         }
 
-        var error =
-            ContextBehaviors.FindTenantError(services.GetRequiredService<Behaviors>())
-            ?? (
-                services.GetService<CarriedServices>().HasTenant()
-                    ? "replaces CarryScoped(\"tenant\"). Remove it, and let the service read ICurrentTenant"
-                    : null
-            );
+        var error = services.GetService<CarriedServices>().HasTenant()
+            ? "replaces CarryScoped(\"tenant\"). Remove it, and let the service read ICurrentTenant"
+            : null;
         return error is null
             ? new(settings)
             : throw new InvalidOperationException($"UseTenants {error}.");

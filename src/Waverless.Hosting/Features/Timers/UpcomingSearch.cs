@@ -95,13 +95,11 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
         );
         foreach (var function in functions)
         {
-            var kind =
-                (_kind is not null || node.Parts.Settings.Behaviors.HideWorkflowTimers)
-                && app.Functions.Any(one =>
-                    one.IsWorkflow && (one.Name == function || one.FormerNames.Contains(function))
-                )
-                    ? UpcomingRun.Workflow
-                    : UpcomingRun.Message;
+            var kind = app.Functions.Any(one =>
+                one.IsWorkflow && (one.Name == function || one.FormerNames.Contains(function))
+            )
+                ? UpcomingRun.Workflow
+                : UpcomingRun.Message;
             if (
                 kind == (_kind ?? UpcomingRun.Message)
                 && _isWanted?.Invoke(new FunctionAddress(app.Name, function)) != false

@@ -112,7 +112,7 @@ internal sealed class FlowControl(NodeSource nodes, IServiceProvider services) :
             changed => change is null ? null : Checked(name, change(changed ?? declared)),
             ct
         );
-        if (change is null && Node.Parts.Settings.Behaviors.EndLimitHolds)
+        if (change is null)
         {
             unreached = await Node.RuleStore.ResumeLimitAsync(name, ct);
         }

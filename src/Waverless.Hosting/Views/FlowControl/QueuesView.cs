@@ -54,7 +54,7 @@ internal sealed class QueuesView(Node node, TimeProvider time)
                 {
                     Key = null,
                 },
-                tenant is not null || SensitiveFields.HidesKeys(node.Catalog, queue.Function.App)
+                tenant is not null || SensitiveFields.HidesKeys(node.Catalog)
                     ? []
                     : [.. queue.Keys.Select(key => Describe(queue.Function, key))],
                 queue.IsComplete

@@ -217,9 +217,7 @@ internal sealed class WaitingView(Node node)
                 pending.Id.ToString(),
                 at.ToString(),
                 FlowDescriptions.NameOf(record.Kind),
-                SensitiveFields.HidesKeys(node.Catalog, partition.App)
-                    ? SensitiveFields.Mask
-                    : record.FairnessKey,
+                SensitiveFields.HidesKeys(node.Catalog) ? SensitiveFields.Mask : record.FairnessKey,
                 pending.Job is { Caller: null } job
                     ? new JobId(job.Key, partition).ToString()
                     : null,

@@ -9,9 +9,6 @@ namespace Waverless.Runtime.Managed;
 /// <param name="Settings">The attributes.</param>
 internal sealed record AttributeSource(AttributeTargets Kind, IFunctionSetting[] Settings)
 {
-    /// <summary>Whether this class is derived from the class that declares the method.</summary>
-    private bool IsSubclass { get; init; }
-
     /// <summary>Returns the sources of a delegate, nearest first, as generated code lists them.</summary>
     public static List<AttributeSource> Of(Delegate? code)
     {
@@ -44,10 +41,7 @@ internal sealed record AttributeSource(AttributeTargets Kind, IFunctionSetting[]
             var source = new AttributeSource(
                 AttributeTargets.Class,
                 Read(type, isBase: type != own)
-            )
-            {
-                IsSubclass = declaring.IsInterface || type.IsSubclassOf(declaring),
-            };
+            );
             sources.Add(
                 isLambda ? source.Where(one => one is PartitionByAttribute)
                 : type.IsDefined(typeof(FunctionsAttribute), inherit: false)
@@ -103,19 +97,6 @@ internal sealed record AttributeSource(AttributeTargets Kind, IFunctionSetting[]
         static bool IsFunction(AttributeSource source) =>
             Array.Exists(source.Settings, one => one is IFunctionMark);
     }
-
-    /// <summary>Returns the attributes that apply without <c>ApplyAllAttributes</c>.</summary>
-    public AttributeSource WithoutOptIn(bool isOwn, bool isGenerated) =>
-        Where(setting =>
-            setting switch
-            {
-                LimitAttribute or IUnconditionalSetting => true,
-                PartitionByAttribute => Kind != AttributeTargets.Interface && !IsSubclass,
-                AffinityAttribute => isGenerated && Kind != AttributeTargets.Interface,
-                AllKeysTriggerAttribute or DebounceAttribute => isOwn,
-                _ => isOwn && isGenerated,
-            }
-        );
 
     private static IFunctionSetting[] Read(MemberInfo member, bool isBase = false) =>
         WithoutRepeatedLimits(

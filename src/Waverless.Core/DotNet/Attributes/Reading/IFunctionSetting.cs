@@ -13,9 +13,6 @@ internal interface IFunctionMark : IFunctionSetting;
 /// <summary>An attribute that one function also passes to another function that overrides it.</summary>
 internal interface IInheritedSetting : IFunctionSetting;
 
-/// <summary>An attribute that also applies without <c>ApplyAllAttributes</c>.</summary>
-internal interface IUnconditionalSetting;
-
 /// <summary>An inherited attribute that names a type which generated code cannot access.</summary>
 internal sealed record InaccessibleSetting(string Name) : IFunctionSetting
 {

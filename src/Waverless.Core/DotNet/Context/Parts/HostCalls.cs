@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
@@ -121,7 +122,7 @@ internal static class HostCalls
     /// </exception>
     public static async ValueTask WriteAsync(this FunctionContext context, KvBatch batch)
     {
-        context.Behaviors.Losses.Report(batch.Loss);
+        LossPolicy.RefuseStale.Report(batch.Loss);
         batch = batch.MarkFor(context.Call.App);
         await context.Gate.WaitAsync(context.Address);
         await context.CommitOneAsync(batch);

@@ -145,17 +145,7 @@ internal struct InvocationResources(
     /// <summary>Gives the calling asynchronous method the context of the invocation.</summary>
     public readonly void EnterContext(FunctionContext context)
     {
-        // The value costs an allocation. Without joining, only tenants and scoped services need it.
-        if (
-            environment.Behaviors.JoinServices
-            || environment.Contexts.Tenants is not null
-            || call.HasMiddleware
-            || call.Function.IsWorkflow
-            || Running is not null
-        )
-        {
-            Running = context;
-        }
+        Running = context;
 
         environment.LeaveAmbient?.Invoke();
         AmbientContext.Enter(call.Inherited);

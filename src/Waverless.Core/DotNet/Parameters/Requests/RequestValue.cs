@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Invocations;
+using Waverless.Runtime.Managed.Rules;
 
 namespace Waverless.Runtime.Managed;
 
@@ -157,7 +158,7 @@ internal static class RequestValue
         bool isList
     ) =>
         !WebPayload.IsRequest(context)
-        && context.Resources.Environment.Calls.HasParametersInPayload(context.Call)
+        && CallConvention.HasParametersInPayload(context.Call)
         && context is { Query: null, Inputs: { } inputs }
             ? inputs.FindInPayload(context.Input, context.Payload, name, isList)
             : WebPayload.QueryValuesOf(context, name);

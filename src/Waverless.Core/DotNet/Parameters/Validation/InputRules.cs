@@ -57,11 +57,7 @@ internal static class InputRules
         ValidationAttribute[] rules
     )
     {
-        if (
-            (rules.Length == 0 && value is not IValidatableObject)
-            || context.FieldErrors.Count > 0
-            || !context.ChecksObjects
-        )
+        if ((rules.Length == 0 && value is not IValidatableObject) || context.FieldErrors.Count > 0)
         {
             return;
         }
@@ -90,9 +86,6 @@ internal interface IInputErrors
 {
     /// <summary>Fields that are not valid, with the reasons.</summary>
     List<KeyValuePair<string, string>> FieldErrors { get; }
-
-    /// <summary>Whether objects are also checked as a whole.</summary>
-    bool ChecksObjects => true;
 
     /// <summary>Services for validation attributes. Null if there are none.</summary>
     IServiceProvider? Services { get; }

@@ -5,6 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Runtime.Managed.Rules;
 using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
@@ -139,7 +140,7 @@ internal static class KeyCopies
         FunctionContext context,
         ReadOnlySequence<byte> json
     ) =>
-        context.Resources.Environment.Calls.FindKeyMember(context.Call) is { } member
+        CallConvention.FindKeyMember(context.Call) is { } member
         && !WebPayload.IsRequest(context)
         && member.Read(default, json.IsSingleSegment ? json.FirstSpan : json.ToArray()) == default
             ? member

@@ -23,12 +23,10 @@ internal static class KeyedApps
     /// <summary>Adds the rules of named placeholders to an app that declares a partition key.</summary>
     /// <param name="app">The app.</param>
     /// <param name="functions">Declarations of the app's functions, in the same order.</param>
-    /// <param name="keepsSpellings">Whether keys keep their spelling although entities have a type.</param>
     /// <exception cref="AppRejectedException">The declarations contradict each other.</exception>
     public static AppManifest Complete(
         AppManifest app,
-        IReadOnlyList<FunctionDeclaration> functions,
-        bool keepsSpellings
+        IReadOnlyList<FunctionDeclaration> functions
     )
     {
         var errors = new List<string>();
@@ -86,7 +84,7 @@ internal static class KeyedApps
         app = app with
         {
             IsKeyed = true,
-            KeyType = keepsSpellings && app.Tenancy is null ? null : type,
+            KeyType = type,
             InferredKeyType = app.Tenancy is null ? type : null,
             Partitions = PartitionsDefault,
             Rules =

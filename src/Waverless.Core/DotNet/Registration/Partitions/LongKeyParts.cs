@@ -12,7 +12,7 @@ internal static class LongKeyParts
         function is { Triggers.IsEmpty: false, AllKeys: null, IsWorkflow: false }
             ? context =>
                 context.Call.Batch is null or { Only: not null }
-                && context is { Behaviors.StrictEntities: true, Key: { } key }
+                && context.Key is { } key
                 && KeyPart.ContainsHash(key.Span)
                     ? RunAsync(context, key, handler)
                     : handler(context)

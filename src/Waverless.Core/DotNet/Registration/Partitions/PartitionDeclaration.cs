@@ -16,15 +16,8 @@ internal sealed record PartitionDeclaration(PartitionByAttribute Key, bool IsOfC
     /// <summary>Whether the key is the tenant. Set before the function is bound.</summary>
     public bool IsTenant { get; set; }
 
-    /// <summary>Behaviors of the host. Set before the function is bound. Null without a host.</summary>
-    public Behaviors? Behaviors { get; set; }
-
     /// <inheritdoc cref="PartitionKeySource.HasCopies"/>
-    /// <remarks>A tenant or a claim identifies the caller, so every level protects their copies.</remarks>
-    public bool HasCopies =>
-        IsTenant
-        || Key.Claim is not null
-        || ((Key.Header ?? Key.Query) is not null && Behaviors is not { KeepKeyArguments: true });
+    public bool HasCopies => IsTenant || (Key.Claim ?? Key.Header ?? Key.Query) is not null;
 
     /// <summary>Marks the parameters that receive the key, which a request can therefore omit.</summary>
     public EndpointDeclaration MarkCopies(EndpointDeclaration endpoint)

@@ -58,7 +58,6 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
         {
             source.Copies = [.. FindCopies(places)];
             source.HasCopies = true;
-            source.ComparesDefaults = function.Partition.Behaviors is { CompareAllKeyCopies: true };
             source.BindsPayload = Body is not null;
         }
     }
@@ -94,7 +93,6 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
 
     private IEnumerable<PartitionKeyPlace> FindInSubtypes(PartitionKeyPlace key) =>
         from subtype in ContractOf(Body)?.PolymorphismOptions?.DerivedTypes ?? []
-        where function.Partition!.Behaviors is { CompareAllKeyCopies: true }
         let place = FindMember(subtype.DerivedType, _key.Name)
         where place is { IsComputed: false } && PartitionKeyPlace.Supports(place.Type)
         select place with

@@ -7,21 +7,18 @@ namespace Waverless.Runtime;
 
 /// <summary>Calls a .NET function for a whole batch, or for each event in a shared transaction.</summary>
 /// <param name="rest">Runs the middleware and the function, with a new context, scope and save.</param>
-/// <param name="mustCommit">Returns whether no further event can join the transaction.</param>
 /// <param name="ct">Cancels the run.</param>
-internal sealed class ManagedBatch(
-    RunChain rest,
-    Predicate<INodeHost> mustCommit,
-    CancellationToken ct
-)
+internal sealed class ManagedBatch(RunChain rest, CancellationToken ct)
 {
     private readonly EventBatch _batch = rest.Run.Call.Batch!;
 
-    public bool CanRollBack => rest.Run.IsAtomic && !_batch.HasCalled;
+    // Settings, roles and deferred constraints end only with their SQL transaction.
+    private bool MustCommit => rest.Host.Joined is not null;
 
     // A commit passes on one partition key and one priority.
     private bool CanShareCommit =>
-        CanRollBack
+        rest.Run.IsAtomic
+        && !_batch.HasCalled
         && _batch.Pending.All(one =>
             one.Record.PartitionKey == _batch.Pending[0].Record.PartitionKey
             && one.Position.Priority == _batch.Pending[0].Position.Priority
@@ -49,7 +46,7 @@ internal sealed class ManagedBatch(
     }
 
     /// <summary>Lets the later events run alone if they cannot share the commit of the first.</summary>
-    public void KeepFirstUnlessShared()
+    private void KeepFirstUnlessShared()
     {
         if (!CanShareCommit)
         {
@@ -58,9 +55,9 @@ internal sealed class ManagedBatch(
     }
 
     /// <summary>Continues after the first event. A failed result rolls all events back.</summary>
-    public async ValueTask<InvocationResult> RunRestAsync(InvocationResult result)
+    private async ValueTask<InvocationResult> RunRestAsync(InvocationResult result)
     {
-        if (mustCommit(rest.Host))
+        if (MustCommit)
         {
             _batch.KeepFirst();
         }
@@ -89,7 +86,7 @@ internal sealed class ManagedBatch(
                 break;
             }
 
-            if (mustCommit(rest.Host) && _batch.TrySplit())
+            if (MustCommit && _batch.TrySplit())
             {
                 break;
             }

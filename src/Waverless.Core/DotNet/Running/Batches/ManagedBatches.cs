@@ -16,8 +16,7 @@ internal sealed class ManagedBatches : IRunInterceptor
             return rest.InvokeAsync(ct);
         }
 
-        // Settings, roles and deferred constraints end only with their SQL transaction.
-        var calls = new ManagedBatch(rest, static host => host.Joined is not null, ct);
+        var calls = new ManagedBatch(rest, ct);
         return app.FunctionOf(rest.Run.Call) is { TakesOneEvent: false, TakesEventList: true }
             ? calls.RunWholeAsync()
             : calls.RunEachAsync();

@@ -6,20 +6,10 @@ using Waverless.Kv;
 namespace Waverless.Runtime.Managed.Rules;
 
 /// <summary>Converts the exceptions of .NET functions to the failures that their callers see.</summary>
-internal interface IFailureMapping
+internal static class FailureMapping
 {
     /// <summary>Adds an exception to its result if the host's HTTP middleware may handle it.</summary>
-    InvocationResult Attach(in InvocationResult result, Exception exception, TriggerKind trigger);
-
-    InvocationResult OfWrite(KvWriteException refused, FunctionAddress function);
-
-    /// <summary>Returns the status of a batch's event for which the node has refused an operation.</summary>
-    InvocationStatus StatusInBatch(InvocationStatus refusal);
-}
-
-internal sealed class FailureMapping : IFailureMapping
-{
-    public InvocationResult Attach(
+    public static InvocationResult Attach(
         in InvocationResult result,
         Exception exception,
         TriggerKind trigger
@@ -31,12 +21,13 @@ internal sealed class FailureMapping : IFailureMapping
             }
             : result;
 
-    public InvocationResult OfWrite(KvWriteException refused, FunctionAddress function) =>
+    public static InvocationResult OfWrite(KvWriteException refused, FunctionAddress function) =>
         refused.Result.Status == CommitStatus.ConditionFailed
             ? CommitFailures.ToResult(refused)
             : CommitFailures.ToResult(refused.Result, function);
 
-    // A status without an error class, such as an overload, keeps the retry rules of 'failed'.
-    public InvocationStatus StatusInBatch(InvocationStatus refusal) =>
+    /// <summary>Returns the status of a batch's event for which the node has refused an operation.</summary>
+    /// <remarks>A status without an error class, such as an overload, is retried like 'failed'.</remarks>
+    public static InvocationStatus StatusInBatch(InvocationStatus refusal) =>
         ErrorClasses.Of(refusal) == ErrorClass.Other ? InvocationStatus.Failed : refusal;
 }

@@ -12,14 +12,12 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json, GetOnlyMembers? getOn
     where T : class, IEntity<T>
 {
     private JsonCodec Codec =>
-        field is { IsCurrent: true }
-            ? field
-            : field = JsonCodec.ForStored(
-                json,
-                isWhole: json.Options.TypeInfoResolver is EntityContract,
-                canBeStale: json.Options.TypeInfoResolver is EntityContract { CanBeStale: true },
-                getOnly
-            );
+        field ??= JsonCodec.ForStored(
+            json,
+            isWhole: json.Options.TypeInfoResolver is EntityContract,
+            canBeStale: json.Options.TypeInfoResolver is EntityContract { CanBeStale: true },
+            getOnly
+        );
 
     /// <exception cref="NotSupportedException">The JSON would be read as another value.</exception>
     public byte[] Write(T entity, LossPolicy losses)

@@ -221,7 +221,7 @@ public sealed class EntityContract : IJsonTypeInfoResolver
         var canBeStale =
             isReadOnly
             && (_arguments.Count > 0 || ReadOnlyMembers.CanBeComputed(typeof(TClass), name));
-        var isSkipped = isReadOnly ? ReadOnlyMembers.OptionFor(typeof(TClass)) : false;
+        var isSkipped = isReadOnly && ReadOnlyMembers.AreSkipped(typeof(TClass));
         CanBeStale |= canBeStale;
         set ??= target switch
         {
@@ -275,7 +275,7 @@ public sealed class EntityContract : IJsonTypeInfoResolver
 
         void Restore(object owner, TValue? value)
         {
-            if (!(isSkipped ?? ReadOnlyMembers.AreSkipped))
+            if (!isSkipped)
             {
                 set!((TClass)owner, value!);
             }
@@ -335,10 +335,9 @@ public sealed class EntityContract : IJsonTypeInfoResolver
         }
     }
 
-    /// <summary>Returns whether the entity omits its get-only state, as with the defaults of 1.0.</summary>
+    /// <summary>Returns whether the entity omits its get-only state, because of a runtime option.</summary>
     private bool SkipsState(Type owner) =>
-        owner.IsAssignableTo(_entity)
-        && (ReadOnlyMembers.OptionFor(owner) ?? ReadOnlyMembers.AreSkipped);
+        owner.IsAssignableTo(_entity) && ReadOnlyMembers.AreSkipped(owner);
 
     private void RestoreState(JsonTypeInfo owner, JsonPropertyInfo member, string name)
     {

@@ -15,6 +15,6 @@ internal sealed partial class AppKvStore : Entities.Storing.IIndexingStore
     public async ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default)
     {
         CallerContext.Leave();
-        return await new KeyEdit(this, key, ct).EraseAsync().Under(Behaviors);
+        return await new KeyEdit(this, key, ct).EraseAsync().EnsureCommittedAsync();
     }
 }

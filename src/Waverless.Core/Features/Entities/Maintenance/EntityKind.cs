@@ -64,7 +64,7 @@ internal abstract class EntityKind
     public abstract byte[] CompleteState { get; }
 
     /// <summary>Returns a valid entity in the current version, with all its indexed values.</summary>
-    public abstract KvEntry Normalize(KvEntry entry, LossPolicy losses);
+    public abstract KvEntry Normalize(KvEntry entry);
 
     /// <summary>Returns the values that an entity's index entries claim in unique indexes.</summary>
     public abstract IEnumerable<KvKey> UniqueValuesIn(KvKey[] entries);
@@ -137,7 +137,7 @@ internal sealed class EntityKind<T> : EntityKind
 
     public override byte[] CompleteState => IndexState.Encode(IndexCheck.Complete<T>());
 
-    public override KvEntry Normalize(KvEntry entry, LossPolicy losses) =>
+    public override KvEntry Normalize(KvEntry entry) =>
         EntityVersion.Of(entry.Value.Span) == Version
         && (
             T.Entity.Indexed.AreFixedBy(entry.Value.Span)
@@ -146,7 +146,7 @@ internal sealed class EntityKind<T> : EntityKind
             ? entry
             : entry with
             {
-                Value = T.Entity.Encode(T.Entity.Decode(entry), losses),
+                Value = T.Entity.Encode(T.Entity.Decode(entry), LossPolicy.RefuseStale),
             };
 
     public override IEnumerable<KvKey> UniqueValuesIn(KvKey[] entries) =>
@@ -277,14 +277,14 @@ internal sealed class EntityKind<T> : EntityKind
                 foreach (var number in numbers)
                 {
                     await RunAsync(
-                        new IndexBuild<T>(source.Open(layout, number), isMigration, source.Losses)
+                        new IndexBuild<T>(source.Open(layout, number), isMigration)
                         {
                             IsOfTenant = source.Tenant is not null,
                         }
                     );
                 }
 
-                foreach (var number in source.Rules.PartitionsToCheck(numbers))
+                foreach (var number in numbers)
                 {
                     await IndexCheck.DemandUniqueAsync<T>(source.Open(layout, number));
                 }

@@ -46,9 +46,7 @@ internal sealed class FilteredScan<T>(
             }
         );
         var open = page.Next is { } next ? GroupOf(next) : null;
-        var hasGroups =
-            open is not null
-            || (plan.IsExact && page.Entries.Any(one => GroupOf(one.Key) is not null));
+        var hasGroups = open is not null || page.Entries.Any(one => GroupOf(one.Key) is not null);
         if (!hasGroups && plan.Predicates.IsEmpty)
         {
             return page;
@@ -172,10 +170,7 @@ internal sealed class FilteredScan<T>(
     private KvKey? GroupOf(KvKey key)
     {
         const int Kept = 1 + IndexText.BytesKept;
-        if (
-            Stored is not { IsExact: true, Index: { } index }
-            || key.Span.Length < index.PrefixLength + Kept
-        )
+        if (Stored is not { Index: { } index } || key.Span.Length < index.PrefixLength + Kept)
         {
             return null;
         }

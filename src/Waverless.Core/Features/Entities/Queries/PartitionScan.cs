@@ -59,9 +59,7 @@ internal sealed class PartitionScan<T>(
     }
 
     private ValueTask<bool> CanScanAsync() =>
-        plan.Index is { } index
-            ? IndexCheck.CanReadAsync(store, index, trustsSample: !plan.IsExact)
-            : new ValueTask<bool>(true);
+        plan.Index is { } index ? IndexCheck.CanReadAsync(store, index) : new ValueTask<bool>(true);
 
     private async ValueTask<KvPage> ComputeAsync(KvRange range)
     {

@@ -31,7 +31,6 @@ internal readonly record struct QueryDefinition<T>(
         string? cursor = null
     )
     {
-        var isExact = source.Behaviors.QueryBeyondIndexes;
         var (filters, key) = (Filters, (string?)null);
         var tenant = source.Tenant is null ? null : await FindTenantAsync(source);
         if (T.Entity.Partition is { } partition)
@@ -52,7 +51,7 @@ internal readonly record struct QueryDefinition<T>(
                 {
                     return new(
                         source,
-                        QueryPlan<T>.Create(filters, Order, IsDescending, key, isExact) with
+                        QueryPlan<T>.Create(filters, Order, IsDescending, key) with
                         {
                             Range = default,
                         },
@@ -62,7 +61,7 @@ internal readonly record struct QueryDefinition<T>(
             }
         }
 
-        var plan = QueryPlan<T>.Create(filters, Order, IsDescending, key, isExact);
+        var plan = QueryPlan<T>.Create(filters, Order, IsDescending, key);
         plan = Predicates.IsEmpty
             ? plan
             : plan with

@@ -21,9 +21,6 @@ internal sealed record QueryPlan<T>(
     /// <summary>Whether the query ignores the partition key of the function.</summary>
     public bool IsAcross { get; init; }
 
-    /// <summary>Whether whole texts are compared, and only a verified index is read.</summary>
-    public bool IsExact { get; init; }
-
     /// <summary>Number of leading values of the index that all entries in the range share.</summary>
     public int FixedCount { get; init; }
 
@@ -43,8 +40,7 @@ internal sealed record QueryPlan<T>(
         ImmutableArray<EntityFilter<T>> filters,
         ImmutableArray<string> order,
         bool isDescending,
-        string? partitionKey,
-        bool isExact
+        string? partitionKey
     )
     {
         var type = T.Entity;
@@ -71,13 +67,7 @@ internal sealed record QueryPlan<T>(
             );
         if (!isPossible)
         {
-            return isExact
-                ? Combine(filters, order, isDescending, partitionKey)
-                : throw new InvalidOperationException(
-                    $"No index can serve this query of {typeof(T).Name}. A query may compare one property "
-                        + "with '<', '<=', '>', '>=' or StartsWith, and must sort by that property first. "
-                        + "Any other property may be compared once with '=='."
-                );
+            return Combine(filters, order, isDescending, partitionKey);
         }
 
         var index = type.Indexes.FirstOrDefault(index => Serves(index, fixedNames, sorted));
@@ -95,23 +85,18 @@ internal sealed record QueryPlan<T>(
         }
 
         return index is not null
-                ? new(
-                    index,
-                    RangeOf(index, equal, limits, isExact) with
-                    {
-                        Reverse = isDescending,
-                    },
-                    partitionKey
-                )
+            ? new(
+                index,
+                RangeOf(index, equal, limits) with
                 {
-                    IsExact = isExact,
-                    FixedCount = equal.Count,
-                }
-            : isExact ? Combine(filters, order, isDescending, partitionKey)
-            : throw MissingIndex([
-                .. fixedNames.OrderBy(name => name != type.Partition?.Property),
-                .. sorted,
-            ]);
+                    Reverse = isDescending,
+                },
+                partitionKey
+            )
+            {
+                FixedCount = equal.Count,
+            }
+            : Combine(filters, order, isDescending, partitionKey);
     }
 
     /// <summary>Returns the plan for the entries that follow a cursor.</summary>
@@ -184,7 +169,7 @@ internal sealed record QueryPlan<T>(
             }
         ).FirstOrDefault();
         var range =
-            best is not null ? RangeOf(best.index, best.equal, best.limits, isExact: true)
+            best is not null ? RangeOf(best.index, best.equal, best.limits)
             : partitionKey is null ? T.Entity.Range
             : T.Entity.Partition!.RangeOf(partitionKey);
         var plan = new QueryPlan<T>(
@@ -196,7 +181,6 @@ internal sealed record QueryPlan<T>(
             partitionKey
         )
         {
-            IsExact = true,
             FixedCount = best?.equal.Count ?? 0,
             Predicates =
             [
@@ -230,8 +214,7 @@ internal sealed record QueryPlan<T>(
     private static KvRange RangeOf(
         EntityIndex<T> index,
         List<EntityFilter<T>> equal,
-        List<EntityFilter<T>> limits,
-        bool isExact
+        List<EntityFilter<T>> limits
     )
     {
         var prefix = new KeyBuffer();
@@ -263,7 +246,7 @@ internal sealed record QueryPlan<T>(
                 (byte[])
                     [
                         .. prefix.Written,
-                        .. (isExact ? limit.WholeValue : limit.Value).AsSpan(..^1),
+                        .. limit.WholeValue.AsSpan(..^1),
                         // Each encoded value ends with the byte End. A bound that ends with End sorts
                         // before all index entries with that value. A bound that ends with End + 1
                         // sorts after them.
@@ -299,15 +282,4 @@ internal sealed record QueryPlan<T>(
 
     private static KvKey Smaller(KvKey left, KvKey right) =>
         KeyOrder.Instance.Compare(left, right) <= 0 ? left : right;
-
-    private static InvalidOperationException MissingIndex(IReadOnlyCollection<string> properties)
-    {
-        var names = new StringBuilder().AppendJoin(
-            ", ",
-            properties.Select(property => $"nameof({property})")
-        );
-        return new InvalidOperationException(
-            $"No index of {typeof(T).Name} can serve this query. Add [Index({names})] to the type."
-        );
-    }
 }

@@ -1,3 +1,4 @@
+using Waverless.Compatibility;
 using Waverless.Kv;
 
 namespace Waverless.Entities.Storing;
@@ -102,7 +103,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
     }
 
     private CommitResult Check(CommitResult result, string unmet) =>
-        result.IsCommitted || IsTry || !source.Behaviors.ThrowOnRefusedWrites
+        result.IsCommitted || IsTry
             ? result
             : throw new KvWriteException(
                 result is { Status: CommitStatus.ConditionFailed, Reason: null }
@@ -169,7 +170,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
             return;
         }
 
-        var json = T.Entity.Encode(value, source.Losses);
+        var json = T.Entity.Encode(value, LossPolicy.RefuseStale);
         var first = _batch.Commit.OperationCount;
         EntityWrite.Set(_batch, key, json, Lifetime);
         EntityWrite.ReplaceEntries(_batch, old.IndexKeys, indexKeys, json, Lifetime);

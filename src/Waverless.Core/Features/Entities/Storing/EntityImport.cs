@@ -1,3 +1,4 @@
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Kv;
 
@@ -25,7 +26,7 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
 
             // Encode now, because the source may change and return the same instance again.
             var key = T.Entity.KeyOf(entity);
-            var json = T.Entity.Encode(entity, _entities.Losses);
+            var json = T.Entity.Encode(entity, LossPolicy.RefuseStale);
             _pending.Add(new Pending(key, json, T.Entity.IndexKeysOf(entity, key)));
             _bytes += json.Length;
             count++;

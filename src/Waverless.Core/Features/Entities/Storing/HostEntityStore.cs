@@ -17,17 +17,8 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
 {
     private static readonly ConditionalWeakTable<object, EntityCache> Caches = [];
 
-    private static readonly Behaviors Initial = new();
-
     private IIndexingStore? Inner =>
         field ??= store as IIndexingStore ?? DecoratedStore.Find(store) as IIndexingStore;
-
-    public Behaviors Behaviors => Inner?.Behaviors ?? Initial;
-
-    public IEntityRules Rules => LenientEntities.Select(Behaviors);
-
-    public LossPolicy Losses =>
-        Behaviors.RefuseLossyValues == true ? Behaviors.Losses : LossPolicy.Of(store);
 
     public string? PartitionKey => null;
 
@@ -177,8 +168,6 @@ internal interface IIndexingStore : IPartitionedStore
 {
     /// <summary>The entity types of the app. Null for a store that contains no entities.</summary>
     AppEntities? Entities { get; }
-
-    Behaviors Behaviors { get; }
 
     /// <summary>The entities in the transaction that the store has joined. Null if there is none.</summary>
     IEntitySource? JoinedEntities => null;

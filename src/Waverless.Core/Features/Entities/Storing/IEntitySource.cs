@@ -8,14 +8,10 @@ using Waverless.Tenancy;
 namespace Waverless.Entities.Storing;
 
 /// <summary>Access to the entities in all partitions of an app, from a function or from host code.</summary>
-internal interface IEntitySource : IHasLossPolicy
+internal interface IEntitySource
 {
     /// <summary>Partition key of the invocation. Null for host code and invocations without one.</summary>
     string? PartitionKey { get; }
-
-    Behaviors Behaviors { get; }
-
-    IEntityRules Rules { get; }
 
     /// <summary>The caller's view, once the node is ready. Null if the app has no tenants.</summary>
     TenantView? Tenant { get; }
@@ -24,7 +20,6 @@ internal interface IEntitySource : IHasLossPolicy
     LayoutGate? ChangingGate => null;
 
     /// <summary>Held during each change in a function. Null outside functions.</summary>
-    /// <remarks>Without <c>CompleteReads</c>, conditions cannot detect the races of own writes.</remarks>
     Gate? ChangeLock => null;
 
     /// <summary>Whether reads and writes pass through the user's own store.</summary>

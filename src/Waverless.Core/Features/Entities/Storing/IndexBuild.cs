@@ -14,8 +14,7 @@ namespace Waverless.Entities.Storing;
 /// <param name="isMigration">
 /// Whether to start converting entities. A migration that has begun is always continued.
 /// </param>
-/// <param name="losses">Handles converted entities that would be read differently.</param>
-internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration, LossPolicy losses)
+internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
     where T : class, IEntity<T>
 {
     private const int EntitiesPerCommit = 200;
@@ -229,7 +228,7 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration, LossPo
         }
 
         _converted++;
-        var json = T.Entity.Encode(entity, losses);
+        var json = T.Entity.Encode(entity, LossPolicy.RefuseStale);
         var first = _batch.Commit.OperationCount;
         Set(entry.Key, json, entry.DeadlineMs);
         var after = T.Entity.IndexKeysOf(entity, entry.Key);

@@ -20,11 +20,7 @@ internal static class IndexCheck
         [.. T.Entity.Parts, .. T.Entity.Indexes.Select(index => index.Encoding.Line)];
 
     /// <summary>Returns whether a query can read an index. Requests a build if one is needed.</summary>
-    public static async ValueTask<bool> CanReadAsync<T>(
-        IEntityStore store,
-        EntityIndex<T> index,
-        bool trustsSample = true
-    )
+    public static async ValueTask<bool> CanReadAsync<T>(IEntityStore store, EntityIndex<T> index)
         where T : class, IEntity<T>
     {
         var state = await IndexState.ReadAsync(store, T.Entity.StateKey);
@@ -35,15 +31,14 @@ internal static class IndexCheck
         }
 
         var stored = state.EncodingOf(index.Name);
-        var isRecorded = stored is not null && stored.Code == index.Encoding.Code;
-        var isVerified = isRecorded && !stored!.IsSampled;
+        var isVerified = stored is { IsSampled: false } && stored.Code == index.Encoding.Code;
         var canRead =
             isComplete
             && (stored ?? index.Encoding).Merge(index.Encoding, isSampled: false) is not null;
-        if (canRead && !(trustsSample ? isRecorded : isVerified))
+        if (canRead && !isVerified)
         {
             var finding = await CompareAsync(store, index, EntriesPerQuery);
-            canRead = finding == Finding.Equal || (trustsSample && finding == Finding.SampleEqual);
+            canRead = finding == Finding.Equal;
         }
 
         // Without a state, no entity method has written the keys, and other writes maintain no index.

@@ -168,9 +168,7 @@ internal sealed class DetachedCalls(
             return new DetachedCall(default, FormerPrincipal.Withheld(request.Function));
         }
 
-        var context = commits.Contexts.WithFormat(
-            commits.Contexts.Apply(request, null).ToContext()
-        );
+        var context = commits.Contexts.Apply(request, null).ToContext();
         if (IdempotencyRequest.SeparatedOf(request) is { } separated)
         {
             var tenant = commits.Contexts.TenantOfKey(context.Baggage);

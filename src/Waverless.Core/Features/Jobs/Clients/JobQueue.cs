@@ -174,7 +174,7 @@ internal sealed class JobQueue(CommitPipeline commits, FormerRecords former, Job
     }
 
     private async ValueTask<bool> MayHaveRunAsCallAsync(Message message, CancellationToken ct) =>
-        (Records.Rules.CallerOf(message), message.Target) is ({ } principal, var target)
+        (message.Principal, message.Target) is ({ } principal, var target)
         && commits.Catalog.TryFind(target.App, target.Function, out var function)
         && await former.SearchAsync(
             target.App,

@@ -18,15 +18,13 @@ internal sealed class NodeJobs(
     JobRuns runs,
     OwnerSweeps sweeps,
     NodeReadiness ready
-) : WorkSender, IJobs, IHasLossPolicy
+) : WorkSender, IJobs
 {
     /// <summary>Age up to which a missing job can be in transit, even with a shorter retention.</summary>
     private const int InTransitMsMin = 10_000;
 
     /// <summary>Maximum delay before this node detects that a job on another node has ended.</summary>
     private static readonly TimeSpan MaxPollDelay = TimeSpan.FromMilliseconds(250);
-
-    public LossPolicy Losses => commits.Behaviors.Losses;
 
     public JobQueue Queue => queue;
 
@@ -312,7 +310,7 @@ internal sealed class NodeJobs(
     // A function can create the id long before it commits.
     private bool MayBeInTransit(long ageMs) =>
         ageMs is >= 0 and < InTransitMsMin
-        || Math.Abs(ageMs) < runs.Records.Rules.IdLifetime.TotalMilliseconds;
+        || Math.Abs(ageMs) < runs.Records.Retention.TotalMilliseconds;
 
     /// <summary>
     /// Returns the partitions in which to look for a job. Its id names the wrong partition if the job was

@@ -5,9 +5,8 @@ namespace Waverless.Jobs;
 
 /// <summary>One attempt to run a job, or a tenant's workflow or call.</summary>
 /// <param name="startedAt">Start time of the attempt.</param>
-/// <param name="isAwaited">Whether a cancelled attempt lasts until its function ends.</param>
 /// <param name="ends">Cancelled when this node loses the partition of the job or stops.</param>
-internal sealed class JobRun(DateTimeOffset startedAt, bool isAwaited, CancellationToken ends)
+internal sealed class JobRun(DateTimeOffset startedAt, CancellationToken ends)
     : IEventAttempt,
         IDisposable
 {
@@ -24,7 +23,7 @@ internal sealed class JobRun(DateTimeOffset startedAt, bool isAwaited, Cancellat
     public CancellationToken Token => _source.Token;
 
     /// <summary>Cancelled when the node must stop waiting for the function.</summary>
-    public CancellationToken WaitToken => isAwaited ? _ends : Token;
+    public CancellationToken WaitToken => _ends;
 
     /// <summary>Whether a user has cancelled the job.</summary>
     public bool IsCancelled => _isCancelled;

@@ -49,7 +49,7 @@ internal sealed class JobRuns(
     public async ValueTask<JobRun> BeginAsync(FunctionLane lane, PendingEvent pending, JobTag tag)
     {
         var id = new JobId(tag.Key, lane.Partition.Id);
-        var run = NewRun(id, records.Rules.AwaitsCancelled, lane.Partition.Ownership.Token);
+        var run = NewRun(id, lane.Partition.Ownership.Token);
         _runs[id] = run;
 
         // An attempt that no other node has accepted starts again on this node.
@@ -96,7 +96,7 @@ internal sealed class JobRuns(
     public async ValueTask<JobRun> BeginRemoteAsync(JobId id, CancellationToken ends)
     {
         var job = await TryReadAsync(id);
-        var run = _runs[id] = NewRun(id, isAwaited: true, ends);
+        var run = _runs[id] = NewRun(id, ends);
         run.Details = job?.Details;
         if (job is { IsCancelling: true })
         {
@@ -122,7 +122,7 @@ internal sealed class JobRuns(
 
         if (tenant is not null)
         {
-            pending.Run ??= NewRun(default, isAwaited: true, ends);
+            pending.Run ??= NewRun(default, ends);
             Tenants!.Add(pending.JobRun!, tenant);
         }
     }
@@ -296,8 +296,8 @@ internal sealed class JobRuns(
         return null;
     }
 
-    private JobRun NewRun(JobId id, bool isAwaited, CancellationToken ends) =>
-        new(records.Now, isAwaited, ends)
+    private JobRun NewRun(JobId id, CancellationToken ends) =>
+        new(records.Now, ends)
         {
             Unregister = run =>
             {

@@ -26,11 +26,7 @@ internal sealed class BulkAncestors(
 
     public async ValueTask<bool> CoverAsync(Workflow run, CancellationToken ct)
     {
-        if (
-            action == BulkAction.Retry
-                ? run.State != WorkflowState.Failed
-                : action == BulkAction.Terminate && !commits.Behaviors.StopAbandonedWork
-        )
+        if (action == BulkAction.Retry && run.State != WorkflowState.Failed)
         {
             return false;
         }

@@ -10,7 +10,7 @@ namespace Waverless.Splitting;
 /// </summary>
 /// <param name="from">Name of a function of the same app that splits or gathers.</param>
 [AttributeUsage(AttributeTargets.Method, Inherited = false)]
-public sealed class GatherAttribute(string from) : Attribute, IFunctionMark, IUnconditionalSetting
+public sealed class GatherAttribute(string from) : Attribute, IFunctionMark
 {
     /// <summary>Name of the function whose lines are gathered.</summary>
     public string From { get; } = from;

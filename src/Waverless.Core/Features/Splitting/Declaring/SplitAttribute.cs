@@ -12,7 +12,7 @@ namespace Waverless.Splitting;
 /// write to <see cref="Key"/>. Parts end where a record ends. By default, records are lines.
 /// </remarks>
 [AttributeUsage(AttributeTargets.Method, Inherited = false)]
-public sealed class SplitAttribute : Attribute, IFunctionMark, IUnconditionalSetting
+public sealed class SplitAttribute : Attribute, IFunctionMark
 {
     /// <summary>Size of a part in bytes, up to 8 MiB. Default: 1 MiB.</summary>
     public int Size { get; set; } = FunctionSplit.SizeDefault;

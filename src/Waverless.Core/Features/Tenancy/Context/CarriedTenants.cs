@@ -14,7 +14,7 @@ internal static class CarriedTenants
     public static string? TenantOfHost(this ContextRule rule, IServiceProvider? scope)
     {
         var ambient = AmbientContext.Current;
-        return rule.CarriedBySenders.HasTenant()
+        return rule.Carried.HasTenant()
             ? rule.Read(
                 ambient?.Inherited.Baggage ?? default,
                 ambient?.Sender?.Scope(),
@@ -33,9 +33,6 @@ internal static class CarriedTenants
             return Uri.EscapeDataString(FairnessKeys.Of(sender.Tenant) ?? "");
         }
 
-        return rule.Propagation.PassOn(
-                sender.CarriedTenant,
-                "The tenant of CarryScoped() does not separate idempotency keys."
-            ) ?? (rule.CarriedBySenders.HasTenant() ? "" : null);
+        return sender.CarriedTenant ?? (rule.Carried.HasTenant() ? "" : null);
     }
 }

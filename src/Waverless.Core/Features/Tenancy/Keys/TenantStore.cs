@@ -13,16 +13,11 @@ namespace Waverless.Tenancy;
 /// <param name="stored">The stored keys of the app.</param>
 /// <param name="selected">The tenant that the node has selected. Null for that of the calling code.</param>
 internal sealed partial class TenantStore(AppKvStore stored, AmbientTenant? selected)
-    : IPartitionedStore,
-        IHasLossPolicy
+    : IPartitionedStore
 {
     public static AmbientTenant Across => new(null, TenantAccess.Across);
 
     public string App => DecoratedStore.Report(this, stored.App);
-
-    public LossPolicy Losses => stored.Losses;
-
-    public Behaviors Behaviors => stored.Behaviors;
 
     public AppLayouts Layouts => Tenant.VisibleLayouts;
 

@@ -67,7 +67,7 @@ internal sealed record TimerChange(string Name, NamedTimer? Timer) : RecordChang
             );
         }
 
-        if (context.PrefersTags && tenant is null && !TimerNames.IsShared(name))
+        if (tenant is null && !TimerNames.IsShared(name))
         {
             return CommitResult.Rejected(
                 CommitRejection.NotDeliverable,
@@ -122,11 +122,7 @@ internal sealed record TimerChange(string Name, NamedTimer? Timer) : RecordChang
             Payload = timer.Payload,
             PartitionKey = scope ?? RecordedKey(function.App, timer, key),
 
-            // Earlier releases, which can run an app without keys, could not parse the cron expression.
-            Context =
-                timer.When.Cron is null || function.App.Manifest.IsKeyed || context.PrefersTags
-                    ? function.ContextFor(context.Named(FairnessKey), key).For(scope).Lasting
-                    : new() { Baggage = context.Baggage },
+            Context = function.ContextFor(context.Named(FairnessKey), key).For(scope).Lasting,
         };
         catalog.Plugins.Find<DialectWarnings>()?.Check(function.Address, timer.When);
         Set(commit, stored, record, nowMs);

@@ -4,7 +4,7 @@ using Waverless.Kv;
 namespace Waverless.Timers;
 
 /// <summary>Recognizes the timers in a commit.</summary>
-internal sealed class TimerWrites : IDeferredRecords, IFormatRule
+internal sealed class TimerWrites : IDeferredRecords
 {
     public bool AreIn(Commit commit)
     {
@@ -18,13 +18,6 @@ internal sealed class TimerWrites : IDeferredRecords, IFormatRule
 
         return false;
     }
-
-    public string? FindInRecord(in CommitOperation operation, FormatLevel level) =>
-        !SetsTimer(operation)
-        || TimerRecord.Decode(operation.Value) is not { Context.Baggage: var baggage }
-            ? null
-        : baggage.Scoped is null ? FormatGate.FeatureOf(baggage, level)
-        : "CarryScoped() with a timer";
 
     private static bool SetsTimer(in CommitOperation operation) =>
         operation is { Tag: CommitTag.Put, Area: KeyArea.System }

@@ -67,7 +67,5 @@ internal sealed record DeadlineParts
     /// </summary>
     public required Func<PartitionId, bool> IsServed { get; init; }
 
-    public ITimerRuns Runs => Catalog.Plugins.Find<ITimerRuns>()!;
-
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 }

@@ -48,9 +48,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
             Kind = EventKind.Timer,
             Key = TimerFiring.Encode(TimerKeys.NameOf(key), momentMs, missed),
             Payload = timer.Payload,
-            OrderingKey = timer.When.MayOverlap
-                ? commits.Catalog.Plugins.Find<ITimerRuns>()!.OverlapKeyOf(key, momentMs)
-                : key,
+            OrderingKey = timer.When.MayOverlap ? TimerRuns.OverlapKeyOf(key, momentMs) : key,
             Cascade = new CascadeRef(0, 0, 0, 1),
             CreatedMs = nowMs,
             PartitionKey = partitionKey,
@@ -199,7 +197,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
 
         var fired = Math.Min(
             moments.Count,
-            parts.Runs.FiringsMax(timer, function, TimerLimits.FiringsPerCommit - Commit.EventCount)
+            TimerRuns.FiringsMax(timer, function, TimerLimits.FiringsPerCommit - Commit.EventCount)
         );
         for (var i = 0; i < fired; i++)
         {
@@ -237,7 +235,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         else
         {
             Commit.Delete(key, KeyArea.System);
-            parts.Runs.OnLastFiring(Commit, catalog, partition, timer);
+            TimerRuns.OnLastFiring(Commit, catalog, partition, timer);
         }
     }
 

@@ -118,11 +118,6 @@ internal sealed class TimerFirings(
         TimerRecord timer
     )
     {
-        if (!parts.Runs.AwaitsPrevious(partition, key, timer))
-        {
-            return false;
-        }
-
         try
         {
             var finding = busy.FindAsync(partition, key, timer).AsTask();

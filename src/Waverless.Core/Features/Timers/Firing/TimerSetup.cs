@@ -174,7 +174,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
                 }
                 else
                 {
-                    parts.Runs.OnReplaced(commit, home.App, entry.Key.Span);
+                    TimerOwner.End(commit, home.App, entry.Key.Span);
                 }
 
                 TimerChange.Delete(commit, entry.Key.Utf8.ToArray());
@@ -185,7 +185,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
             }
             else
             {
-                parts.Runs.OnReplaced(commit, home.App, entry.Key.Span);
+                TimerOwner.End(commit, home.App, entry.Key.Span);
             }
         }
 
@@ -223,7 +223,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
         {
             TimerChange.Set(commit, key, wanted, parts.NowMs);
 
-            parts.Runs.OnReplaced(commit, app, old.Key.Span);
+            TimerOwner.End(commit, app, old.Key.Span);
         }
     }
 
@@ -244,7 +244,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
                 continue;
             }
 
-            if (!(marker.Found || (timer.Context.PrefersTags && timer.NextMs <= parts.NowMs)))
+            if (!(marker.Found || (!timer.Context.IsEmpty && timer.NextMs <= parts.NowMs)))
             {
                 continue;
             }

@@ -8,7 +8,7 @@ using Waverless.Repartitioning;
 namespace Waverless.Timers;
 
 /// <summary>Determines the partitions and keys of timers and their events in another layout.</summary>
-internal sealed class TimerPlacement(IFormerKeyMarks marks) : IEventMover
+internal sealed class TimerPlacement : IEventMover
 {
     /// <summary>Returns the partition, the key and the value of a <c>timer/</c> record.</summary>
     public static (int Partition, byte[] Key, byte[] Value) Of(
@@ -87,7 +87,7 @@ internal sealed class TimerPlacement(IFormerKeyMarks marks) : IEventMover
         var marked =
             timer.PartitionKey is { } own
             && placement.Plan.Layout.Rules.Except(placement.Next.Rules).Any()
-                ? marks.Mark(timer, own) ?? stored.Value
+                ? MarkFormerKey(timer, own)
                 : stored.Value;
         var (partition, name, value) = Of(
             placement.App,
@@ -105,7 +105,7 @@ internal sealed class TimerPlacement(IFormerKeyMarks marks) : IEventMover
             // In an app with tenants, the remaining timers run across tenants.
             if (placement.App.Manifest.Tenancy is null)
             {
-                value = marks.Mark(timer, FormerKeys.None) ?? value;
+                value = MarkFormerKey(timer, FormerKeys.None);
             }
 
             if (placement.IsFirstWarning(timer.Function))
@@ -194,4 +194,8 @@ internal sealed class TimerPlacement(IFormerKeyMarks marks) : IEventMover
         var renamed = TimerKeys.TimerOf(TimerKeys.NameOf(key), PartitionKeyText.Normalize(scope));
         return [.. record.OrderingKey.Span[..^key.Length], .. renamed];
     }
+
+    /// <summary>Returns the timer with the mark that its partition key is from an earlier layout.</summary>
+    private static byte[] MarkFormerKey(TimerRecord timer, string key) =>
+        (timer with { Context = FormerKeys.Mark(timer.Context, key) }).Encode();
 }

@@ -6,10 +6,7 @@ namespace Waverless.Workflows;
 /// <param name="exception">Type of the exception, or one of its base types.</param>
 /// <seealso cref="WorkflowFunctionBuilderExtensions.FailsOn{TException}"/>
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
-public sealed class FailsOnAttribute(Type exception)
-    : Attribute,
-        IFunctionSetting,
-        IUnconditionalSetting
+public sealed class FailsOnAttribute(Type exception) : Attribute, IFunctionSetting
 {
     /// <summary>Type of the exception.</summary>
     public Type Exception => exception;

@@ -5,10 +5,7 @@ namespace Waverless.Workflows;
 /// <summary>Makes a workflow need attention if changed code passes other values to recorded work.</summary>
 /// <seealso cref="WorkflowFunctionBuilderExtensions.HoldsOnChangedInput"/>
 [AttributeUsage(AttributeTargets.Method)]
-public sealed class HoldsOnChangedInputAttribute
-    : Attribute,
-        IFunctionSetting,
-        IUnconditionalSetting
+public sealed class HoldsOnChangedInputAttribute : Attribute, IFunctionSetting
 {
     void IFunctionSetting.ApplyTo(SettingTarget target) => target.Function.HoldsOnChangedInput();
 }

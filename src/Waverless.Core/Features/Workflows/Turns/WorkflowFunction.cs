@@ -276,7 +276,7 @@ internal static class WorkflowFunction
             // The status must name its user before the first turn has run.
             run = run with
             {
-                Context = sender.For(run.Key).Lasting with { PrefersTags = false },
+                Context = sender.For(run.Key).Lasting,
             };
         }
 

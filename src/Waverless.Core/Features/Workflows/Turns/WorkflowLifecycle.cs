@@ -18,11 +18,7 @@ internal sealed class WorkflowLifecycle(
     public UnansweredRequests? Unanswered { get; private set; }
 
     /// <summary>The context that a run inherits from this turn's start.</summary>
-    public WorkContext StartContext =>
-        turn.Call.Inherited.For(journal.Status.Key).Lasting with
-        {
-            PrefersTags = false,
-        };
+    public WorkContext StartContext => turn.Call.Inherited.For(journal.Status.Key).Lasting with { };
 
     /// <summary>
     /// Adds the workflow's new status to the turn's commit. The workflow may be unfinished, ended, or

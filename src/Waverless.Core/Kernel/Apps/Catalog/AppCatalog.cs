@@ -20,9 +20,6 @@ internal sealed class AppCatalog
     /// <summary>Raised with the name of an app after it was deployed or removed.</summary>
     public event Action<string>? Changed;
 
-    /// <summary>Whether one app with sensitive partition keys hides the fairness keys of all apps.</summary>
-    public bool HidesInheritedKeys { get; init; }
-
     /// <inheritdoc cref="CatalogSnapshot.Plugins"/>
     public Plugins Plugins => _current.Plugins;
 

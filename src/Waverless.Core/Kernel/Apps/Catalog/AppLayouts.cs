@@ -19,7 +19,7 @@ internal readonly record struct AppLayouts(KeyPartitioner Declared, KeyPartition
     public bool IsSpread => IsKeyed || Stored is { Count: > 1, Rules.IsEmpty: false };
 
     /// <summary>Returns the partition that an optional argument selects. Null for all partitions.</summary>
-    /// <remarks>Callers compiled for 1.3.0 or earlier pass 0 for an omitted argument.</remarks>
+    /// <remarks>A decorator of the store passes 0 for an omitted argument.</remarks>
     /// <exception cref="ArgumentException">The app is keyed, and the argument names a partition.</exception>
     public int? SelectedBy(int partition) =>
         partition switch

@@ -20,13 +20,12 @@ public sealed record FunctionRetry
         ImmutableSortedDictionary<ErrorClass, RetryRule>.Empty;
 
     /// <summary>
-    /// Returns the rule for an error class. Permission errors, unreadable payloads and optionally exceeded
+    /// Returns the rule for an error class. Permission errors, unreadable payloads and exceeded
     /// limits would fail again, so they are retried only if <see cref="On"/> contains a rule for them.
     /// </summary>
-    internal RetryRule Of(ErrorClass error, bool isTooLargeFinal = false) =>
+    internal RetryRule Of(ErrorClass error) =>
         On.TryGetValue(error, out var own) ? own.WithDefaults(Always)
-        : error is ErrorClass.Permission or ErrorClass.BadPayload
-        || (isTooLargeFinal && error == ErrorClass.TooLarge)
+        : error is ErrorClass.Permission or ErrorClass.BadPayload or ErrorClass.TooLarge
             ? RetryRule.Never
         : Always;
 

@@ -117,11 +117,9 @@ internal sealed class SensitiveFields
             ? QueryMask.Apply(this, bytes, found, bytesMax)
         : JsonMask.Apply(this, bytes, found, bytesMax);
 
-    /// <summary>Returns whether a fairness key in an app can be the value of a sensitive field.</summary>
-    public static bool HidesKeys(AppCatalog catalog, string app) =>
-        catalog.HidesInheritedKeys
-            ? Array.Exists(catalog.Current.KeyedApps, HasSensitiveKey)
-            : catalog.Current.Apps.TryGetValue(app, out var deployed) && HasSensitiveKey(deployed);
+    /// <summary>Returns whether a fairness key can be the value of a sensitive field.</summary>
+    public static bool HidesKeys(AppCatalog catalog) =>
+        Array.Exists(catalog.Current.KeyedApps, HasSensitiveKey);
 
     private static bool HasSensitiveKey(DeployedApp deployed) =>
         deployed.Functions.Values.Any(function =>

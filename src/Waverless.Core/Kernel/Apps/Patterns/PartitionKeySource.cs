@@ -44,9 +44,6 @@ internal sealed class PartitionKeySource(string name)
     /// <summary>Whether the arguments with the key's name receive the key, including form fields.</summary>
     public bool HasCopies { get; set; }
 
-    /// <summary>Whether a copy with the default value of its type is compared like any other.</summary>
-    public bool ComparesDefaults { get; set; }
-
     /// <summary>A source that finds the key in the spelling of the input.</summary>
     public PartitionKeySource Verbatim =>
         field ??= new(Name) { Places = [.. Places.Select(one => one with { AppKeyType = null })] };
@@ -166,9 +163,7 @@ internal sealed class PartitionKeySource(string name)
                 continue;
             }
 
-            var copy = ComparesDefaults
-                ? place.Read(input, payload)
-                : place.ReadCopy(input, payload);
+            var copy = place.Read(input, payload);
             if (copy.NeedsPayload || copy == PartitionKeyPlace.NotJson)
             {
                 return copy;

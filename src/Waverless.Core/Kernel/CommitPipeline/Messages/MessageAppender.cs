@@ -109,9 +109,7 @@ internal readonly ref struct MessageAppender(
             Payload = message.Payload,
             OrderingKey = options.OrderingKey is { } key ? Encoding.UTF8.GetBytes(key) : default,
             Cascade = isRoot ? default : origin.Cascade with { Depth = depth },
-            Context = context
-                .For(partitionKey)
-                .WithLongKey(context.PrefersTags ? message.LongKey : null),
+            Context = context.For(partitionKey).WithLongKey(message.LongKey),
             CreatedMs = message.ForwardedFromMs ?? nowMs,
             PartitionKey = partitionKey,
             LastError = isTooDeep ? CascadeLimits.DepthExceeded : null,

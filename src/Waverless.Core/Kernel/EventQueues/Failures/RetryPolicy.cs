@@ -22,8 +22,6 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
     /// <summary>Default maximum delay before any attempt.</summary>
     public static readonly TimeSpan DefaultMaxDelay = TimeSpan.FromSeconds(30);
 
-    public IEventRules Rules { get; init; } = new EventRules();
-
     /// <summary>
     /// Returns the delay after the given number of failed attempts, based on the class of the last
     /// error. Null if the event has no attempts left.
@@ -39,15 +37,10 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
         int? attempts = null
     )
     {
-        var rule = Rules.RuleOf(retry, error);
+        var rule = retry.Of(error);
         if (failedAttempts >= (attempts ?? rule.Attempts ?? attemptsMax))
         {
             return null;
-        }
-
-        if (attempts is null && !retry.On.ContainsKey(error))
-        {
-            Rules.OnDefaultRetry(error);
         }
 
         var delays = new Backoff(rule.First ?? first, rule.Longest ?? GetMaxDelay(rule));
@@ -56,7 +49,7 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
 
     /// <summary>Returns whether an event is retried after the given number of failed attempts.</summary>
     public bool HasAttemptsLeft(int failedAttempts, FunctionRetry retry, ErrorClass error) =>
-        failedAttempts < (Rules.RuleOf(retry, error).Attempts ?? attemptsMax);
+        failedAttempts < (retry.Of(error).Attempts ?? attemptsMax);
 
     /// <summary>Returns the maximum retry delay for a rule that does not specify one.</summary>
     /// <remarks>

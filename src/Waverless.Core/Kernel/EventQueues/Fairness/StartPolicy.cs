@@ -73,7 +73,7 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
                 : $"More than {parts.Bounds.FairKeysMax} fairness keys are waiting. Give bulk work one "
                     + "FairnessKey, or raise 'Waverless:FairKeysMax'.";
         LimitLog.TooManyKeys(parts.Logger, address, reason);
-        parts.EventRules.OnTooManyKeys(parts.Tasks, address, reason);
+        parts.Tasks.Health.GiveUp(QueueWork.Fairness, address, reason);
     }
 
     /// <summary>Ends the report of <see cref="OnKeyRefused"/> when half of the keys are free.</summary>

@@ -214,6 +214,6 @@ internal sealed class LaneBatch(
     private (string?, string?, string?) SharedContextOf(PendingEvent pending) =>
         pending.Record.Context.Baggage is { IsEmpty: false } baggage
         && !ReferenceEquals(_batch, KeySet.Batch)
-            ? parts.EventRules.BatchScopeOf(baggage)
+            ? (baggage.Tenant, baggage.Scoped, baggage[BaggageTag.Culture])
             : default;
 }

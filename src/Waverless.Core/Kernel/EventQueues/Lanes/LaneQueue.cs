@@ -7,12 +7,7 @@ namespace Waverless.Events;
 /// A waiting event is ready in its <see cref="LaneShare"/>, or blocked in the <see cref="KeyChain"/> of its
 /// ordering key. <see cref="LaneSpill"/> decides which events are in memory.
 /// </remarks>
-internal sealed class LaneQueue(
-    LaneIndex index,
-    FairSchedule schedule,
-    int bytesMax,
-    IEventRules rules
-)
+internal sealed class LaneQueue(LaneIndex index, FairSchedule schedule, int bytesMax)
 {
     // Ordering keys that no event holds, because an earlier event can be on disk.
     private readonly HashSet<KeyChain> _stalled = [];
@@ -88,7 +83,7 @@ internal sealed class LaneQueue(
         Enqueue(pending);
         if (
             pending.Chain is { } chain
-            && rules.IsUrgent(pending.Record)
+            && pending.Record.Has(EventTraits.Stops)
             && chain.CountStop(pending.Record, 1)
             && chain.IsReady
         )

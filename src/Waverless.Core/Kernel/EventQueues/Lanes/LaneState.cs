@@ -34,7 +34,7 @@ internal sealed class LaneState : IDisposable
         Partition = partition;
         _schedule = schedule;
         Index = new(number, schedule, bounds, new(parts.Memory));
-        Events = new(Index, schedule, bounds.LaneBytesMax, parts.EventRules);
+        Events = new(Index, schedule, bounds.LaneBytesMax);
         Spill = new(partition, address, Index, Events, schedule, policy, parts);
         Scan = new(Index, Events, Spill);
         _postponed = new(Events, bounds, parts.Memory);

@@ -205,7 +205,7 @@ internal sealed class BacklogQuotas(EventParts parts, FunctionQueues queues, lon
     private CommitResult Refuse(FunctionAddress address, string key, long count, long quota)
     {
         parts.Metrics.OverQuota(address);
-        var isHidden = SensitiveFields.HidesKeys(parts.Catalog, address.App);
+        var isHidden = SensitiveFields.HidesKeys(parts.Catalog);
         return KvRejection.KeyBacklog(address, isHidden ? SensitiveFields.Mask : key, count, quota);
     }
 

@@ -63,8 +63,8 @@ internal sealed class EventBatch
     /// <summary>The event for which a .NET function is called. Null if the call has all events.</summary>
     public FunctionEvent? Only { get; private set; }
 
-    /// <summary>Null unless the reads of the function decide which events it has processed.</summary>
-    public BatchReads? Reads { get; set; }
+    /// <summary>Whether an event has begun, which then needs its own calls and key events.</summary>
+    public bool IsInEvent => Current != AllEvents;
 
     /// <summary>Whether no code of the run sees an event before that event has begun.</summary>
     public bool HidesLaterEvents { get; set; }
@@ -88,7 +88,6 @@ internal sealed class EventBatch
     public void Restart()
     {
         Only = null;
-        Reads = null;
         BeforeNext = null;
         EndEvents();
         HasFailed = HasSaved = HidesLaterEvents = false;
@@ -116,15 +115,12 @@ internal sealed class EventBatch
 
         Current = index;
         Visited = item;
-        Reads?.Add(index);
-        Reads?.AddList();
     }
 
     /// <summary>Begins an event, and hides all others from the function and its middleware.</summary>
     public void BeginOnly(int index)
     {
         Only = _events[index];
-        Reads = null;
         HidesLaterEvents = true;
         Begin(_events[index]);
     }
@@ -154,10 +150,9 @@ internal sealed class EventBatch
     /// The called function would not see the writes of earlier events, and would run again after the
     /// failure of a later event.
     /// </remarks>
-    /// <param name="isIsolated">Whether the call belongs to an event that must make it alone.</param>
-    public bool TryBeginCall(bool isIsolated)
+    public bool TryBeginCall()
     {
-        if (!HasCalled && !IsSplit && isIsolated)
+        if (!HasCalled && !IsSplit && IsInEvent)
         {
             if (Current == 0 && HidesLaterEvents)
             {

@@ -28,8 +28,6 @@ internal sealed record EventParts
 
     public required Limiter Limiter { get; init; }
 
-    public required IEventRules EventRules { get; init; }
-
     public required CascadeRegistry Cascades { get; init; }
 
     public required TimeProvider Time { get; init; }

@@ -91,7 +91,7 @@ internal sealed class QueueMetrics(EventParts parts, FunctionQueues queues, Metr
     {
         var keys =
             from queue in queues.Describe(null, KeysMax)
-            where !SensitiveFields.HidesKeys(parts.Catalog, queue.Function.App)
+            where !SensitiveFields.HidesKeys(parts.Catalog)
             from state in queue.Keys
             where state is { Key: not null, Waiting: > 0 }
             orderby state.Waiting descending

@@ -134,7 +134,7 @@ internal sealed class LaneSpill(
 
         partition.Recovered(pending);
         Scope(pending);
-        var isStop = parts.EventRules.IsUrgent(pending.Record);
+        var isStop = pending.Record.Has(EventTraits.Stops);
         if (
             !TryPassBacklog(share, pending, isStop)
             && (share.Spilled is not null || !TryPlace(share, pending, scan: null))

@@ -51,7 +51,7 @@ public interface IFlowControl
     );
 
     /// <summary>Restores the declared values of a named limit.</summary>
-    /// <remarks>With the defaults of 1.2, this includes <see cref="ResumeLimitAsync"/>.</remarks>
+    /// <remarks>This includes <see cref="ResumeLimitAsync"/>.</remarks>
     /// <param name="name">Name of the limit.</param>
     /// <param name="ct">Cancels the wait.</param>
     ValueTask ResetLimitAsync(string name, CancellationToken ct = default);

@@ -34,7 +34,7 @@ internal sealed class LimitBucket(LimitState limit, string? key)
     // A margin of 2.5 % of the period covers the jitter between a start and the request's arrival.
     private const int PeriodsPerMargin = 40;
 
-    private const long ExcusedMax = OutagePolicy.ExcusedMax;
+    private const long ExcusedMax = 12 * TimeSpan.TicksPerHour;
     private const long OrderHeldMax = 3 * TimeSpan.TicksPerDay;
     private const int FailingMax = 100;
 
@@ -250,11 +250,11 @@ internal sealed class LimitBucket(LimitState limit, string? key)
 
     public void ClearFailures() => (Failures, _newlyFailing, _failingSince) = (0, 0, null);
 
-    public bool CanForget(long now, IOutagePolicy outages)
+    public bool CanForget(long now)
     {
         Window.Trim(now);
         var memory =
-            _failing is not null && outages.MemoryTicks is { } ticks ? ticks
+            _failing is not null ? ExcusedMax
             : IsOpen || Failures > 0 ? CircuitIdleMax
             : 0;
         return Running == 0

@@ -29,10 +29,6 @@ internal sealed class LimitParts(TimeProvider time)
 
     public required ulong BootId { get; init; }
 
-    public Behaviors Behaviors { get; init; } = new();
-
-    public IOutagePolicy Outages => field ??= EndlessOutages.Select(Behaviors);
-
     /// <summary>Whether a test controls the clock. Rates then need no margin for jitter.</summary>
     public bool IsClockFrozen { get; init; }
 

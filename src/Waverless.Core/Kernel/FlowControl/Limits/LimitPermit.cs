@@ -242,7 +242,7 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, string key,
             }
         }
 
-        return isPoison && limiter.Parts.Outages.StopExcusing(work);
+        return isPoison;
     }
 
     private bool CountFailure()

@@ -111,7 +111,12 @@ internal sealed class LimitState
         }
         else if (change > 0)
         {
-            _parts.Outages.ReportStuck(_parts.Tasks.Health, Name);
+            _parts.Tasks.Health.GiveUp(
+                LimitWork.Circuit,
+                Name,
+                "No run has succeeded for 12 hours. If the service works, remove the circuit breaker until "
+                    + "the failing events are dead letters."
+            );
         }
     }
 
@@ -146,7 +151,7 @@ internal sealed class LimitState
     {
         foreach (var (key, bucket) in _keys)
         {
-            if (bucket.CanForget(now, _parts.Outages))
+            if (bucket.CanForget(now))
             {
                 bucket.IsOpen = false;
                 _keys.Remove(key);

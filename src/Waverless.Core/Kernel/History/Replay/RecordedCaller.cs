@@ -45,33 +45,17 @@ internal static class RecordedCaller
     /// <summary>
     /// Returns the context to record. Implied and long keys are omitted, because they can be sensitive.
     /// </summary>
-    public static WorkContext ContextOf(Invocation call, bool propagates) =>
-        propagates
-            ? call.Context.Lasting with
-            {
-                FairnessKey = call.Context.HasNamedKey ? call.FairnessKey : null,
-                Baggage = call.Context.Baggage.With(BaggageTag.LongKey, null),
-            }
-            : new()
-            {
-                Baggage = call
-                    .Context.Baggage.With(BaggageTag.Scoped, null)
-                    .With(BaggageTag.LongKey, null),
-            };
+    public static WorkContext ContextOf(Invocation call) =>
+        call.Context.Lasting with
+        {
+            FairnessKey = call.Context.HasNamedKey ? call.FairnessKey : null,
+            Baggage = call.Context.Baggage.With(BaggageTag.LongKey, null),
+        };
 
     /// <summary>Returns whether a function could read something that its replay would lack.</summary>
-    public static bool IsIncomplete(
-        DeployedFunction function,
-        Invocation call,
-        string? recordedKey,
-        bool checksAllRuntimes
-    )
+    public static bool IsIncomplete(DeployedFunction function, Invocation call, string? recordedKey)
     {
         var traits = function.App.Traits;
-        if (!traits.ReplayNeedsCaller && !checksAllRuntimes)
-        {
-            return false;
-        }
 
         var needs = traits.RequestReaders.GetValueOrDefault(call.Address.Function);
         return (traits.ReplayNeedsCaller && call.PartitionKey != recordedKey)

@@ -6,7 +6,7 @@ namespace Waverless.Invocations;
 
 /// <summary>Finds the other spelling under which the records of a partition key can be stored.</summary>
 /// <remarks>
-/// Level 1.1 stores the sender's spelling, and later levels store the standard one. All methods return a key
+/// Earlier releases have stored the sender's spelling in place of the standard one. All methods return a key
 /// in normal form, or null if the two are equal. Such work therefore reads no other partition.
 /// </remarks>
 internal static class KeySpellings

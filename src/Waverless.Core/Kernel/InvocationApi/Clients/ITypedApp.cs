@@ -7,9 +7,6 @@ namespace Waverless.Invocations;
 /// <summary>An app whose functions have .NET signatures, which untyped callers must respect.</summary>
 internal interface ITypedApp
 {
-    /// <summary>Whether a result without a body and a media type stands for null.</summary>
-    bool ReturnsNull { get; }
-
     /// <summary>Returns the app of a function. Null if the node lacks it, or its runtime differs.</summary>
     static ITypedApp? Of(CatalogSnapshot? catalog, FunctionAddress function) =>
         catalog?.Apps.GetValueOrDefault(function.App)?.Loaded as ITypedApp;
@@ -37,7 +34,7 @@ internal interface ITypedApp
 }
 
 /// <summary>The invoker of a node.</summary>
-internal interface INodeInvoker : IFunctionInvoker, IHasLossPolicy
+internal interface INodeInvoker : IFunctionInvoker
 {
     CatalogSnapshot Catalog { get; }
 }

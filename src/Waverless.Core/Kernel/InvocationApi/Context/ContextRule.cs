@@ -13,17 +13,13 @@ namespace Waverless.Invocations;
 /// Work gets the context of its sender. The sender's service scope, the header hooks and the options of the
 /// send replace single values, in this order.
 /// </remarks>
-internal sealed class ContextRule(Behaviors behaviors)
+internal sealed class ContextRule
 {
-    public IPropagation Propagation { get; } = EarlierPropagation.Of(behaviors);
-
     /// <summary>The root services of the host. Null if the node has no host.</summary>
     public IServiceProvider? Services { get; init; }
 
-    public CarriedServices? Carried { get; init; }
-
     /// <summary>The services whose values a sender's scope passes on. Null if there are none.</summary>
-    public CarriedServices? CarriedBySenders => Propagation.Select(Carried);
+    public CarriedServices? Carried { get; init; }
 
     /// <summary>Null if the host has no tenants.</summary>
     public ITenantSource? TenantSource { get; init; }
@@ -41,7 +37,7 @@ internal sealed class ContextRule(Behaviors behaviors)
     public FormatGate Formats { get; } = new();
 
     /// <summary>Whether the service scope of a sender contributes to the context.</summary>
-    public bool ReadsScopes => Hooks.Length > 0 || CarriedBySenders is not null;
+    public bool ReadsScopes => Hooks.Length > 0 || Carried is not null;
 
     public bool HasCallers => Array.Exists(Sources, static one => one.Tag == BaggageTag.Caller);
 
@@ -119,7 +115,7 @@ internal sealed class ContextRule(Behaviors behaviors)
 
         var sender = OfHost(scope, request.User, request.Baggage.Owner is not null);
         sender = TenantSource?.ForCall(sender, request) ?? sender;
-        sender = Propagation.WithKey(sender, request.PartitionKey);
+        sender = sender.WithLongKey(request.PartitionKey);
         if (sender.IsEmpty)
         {
             return request;
@@ -145,7 +141,7 @@ internal sealed class ContextRule(Behaviors behaviors)
                 var scope in (ReadOnlySpan<IServiceProvider?>)[outer, inner == outer ? null : inner]
             )
             {
-                if (scope is not null && CarriedBySenders is { } carried)
+                if (scope is not null && Carried is { } carried)
                 {
                     baggage = baggage.With(BaggageTag.Scoped, carried.Read(scope, baggage.Scoped));
                 }
@@ -158,14 +154,6 @@ internal sealed class ContextRule(Behaviors behaviors)
             throw DisposedScope(failure);
         }
     }
-
-    /// <inheritdoc cref="IPropagation.Narrow"/>
-    public WorkContext Narrow(in WorkContext context, string receiver) =>
-        Propagation.Narrow(context, receiver);
-
-    /// <inheritdoc cref="IPropagation.WithFormat"/>
-    public WorkContext WithFormat(in WorkContext context) =>
-        Propagation.WithFormat(context, Formats);
 
     private Baggage RunHooks(Baggage baggage, IServiceProvider? scope)
     {
@@ -192,9 +180,7 @@ internal sealed class ContextRule(Behaviors behaviors)
         bool hasOwner
     )
     {
-        var context = TenantSource is null
-            ? Narrow(ambient?.Inherited ?? default, "An injected service")
-            : TenantContext;
+        var context = TenantSource is null ? ambient?.Inherited ?? default : TenantContext;
         var baggage = context.Baggage;
         if (TenantSource is null && baggage.Tenant is not null && ambient!.HasSelection)
         {
@@ -211,7 +197,7 @@ internal sealed class ContextRule(Behaviors behaviors)
             }
         }
 
-        return WithFormat(context) with
+        return context with
         {
             Trace = Activity.Current is { } activity ? TraceRef.From(activity.Context) : default,
             Baggage = ReadsScopes ? Read(baggage, ambient?.Sender?.Scope(), scope) : baggage,

@@ -28,11 +28,7 @@ internal sealed class FunctionInvoker(
     /// <summary>Measures how long a call has waited. It is the clock of <see cref="LayoutGate"/>.</summary>
     public required TimeProvider Time { get; init; }
 
-    public required LossPolicy Losses { get; init; }
-
     public required ContextRule Contexts { get; init; }
-
-    public bool UsesHostJson { get; init; }
 
     /// <summary>Answers all calls of a node that must run no functions. Null for other nodes.</summary>
     public Func<InvocationRequest, InvocationResult>? AnswerCall { get; init; }
@@ -59,9 +55,7 @@ internal sealed class FunctionInvoker(
             return new(answer(request));
         }
 
-        return UsesHostJson && request.HttpMethod is null
-            ? TypeAsync(request, ct)
-            : EnterAsync(request, ct);
+        return request.HttpMethod is null ? TypeAsync(request, ct) : EnterAsync(request, ct);
     }
 
     private async ValueTask<InvocationResult> TypeAsync(

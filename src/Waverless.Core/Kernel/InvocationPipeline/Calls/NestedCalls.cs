@@ -28,9 +28,6 @@ internal sealed class NestedCalls(
     private readonly WaitingThreads _waitingThreads = new(threads);
     private readonly RemoteCallWaits _remoteWaits = new(bootId);
 
-    /// <inheritdoc cref="Compatibility.Behaviors.StrictCalls"/>
-    public bool IsStrict { get; init; }
-
     /// <summary>
     /// Calls a function on behalf of another function, which waits for the response.
     /// </summary>
@@ -109,7 +106,7 @@ internal sealed class NestedCalls(
                 return rejection;
             }
 
-            context = context.PrefersTags ? context.WithLongKey(caller.PartitionKey) : context;
+            context = context.WithLongKey(caller.PartitionKey);
             caller = caller with
             {
                 PartitionKey = key.Key,
@@ -176,7 +173,6 @@ internal sealed class NestedCalls(
         in WorkContext context
     ) =>
         FindKey(caller, function, payload, context) is var found
-        && IsStrict
         && caller is { PartitionKey: null, Invocation.PartitionKey: { } own, App: { } app }
         && found.Key != own
         && app.TryFind(caller.Address.Function, out var sender)

@@ -69,7 +69,7 @@ internal sealed class InvocationHosts(
             );
         }
 
-        if (run.Call.Batch is { } batch && !batch.TryBeginCall(run.Node.Batches.Isolates(batch)))
+        if (run.Call.Batch is { } batch && !batch.TryBeginCall())
         {
             throw run.EnsureTransaction().MarkConflicted();
         }

@@ -114,8 +114,7 @@ internal sealed class InvocationRun : IFetchMeter, IDisposable
     public TimeSpan RunTime =>
         Time.GetElapsedTime(Call.StartTimestamp) - IdleTime - (Holds?.Waited ?? TimeSpan.Zero);
 
-    public bool IsLong =>
-        Node.Transactions.LongRun is { } limit && (RunTime >= limit || IsLongOnStoppedClock);
+    public bool IsLong => RunTime >= TransactionLimits.LongRun || IsLongOnStoppedClock;
 
     // Several short runs can outlast one commit right, so its expiry counts only if no time can be measured.
     private bool IsLongOnStoppedClock =>
@@ -199,7 +198,7 @@ internal sealed class InvocationRun : IFetchMeter, IDisposable
     public ref TriggerKey OwnKey => ref _ownKey;
 
     /// <summary>Whether the history records the keys that the run uses.</summary>
-    public bool RecordsKeys => Listeners.Recorder is { RecordsKeys: true };
+    public bool RecordsKeys => Listeners.Recorder is not null;
 
     public ref UsedKeys UsedKeys => ref _usedKeys;
 
@@ -329,10 +328,7 @@ internal sealed class InvocationRun : IFetchMeter, IDisposable
             Strand,
             Time,
             _call.Cancellation
-        )
-        {
-            YieldsIfLong = Node.Transactions.LongRun is not null,
-        };
+        );
 
     /// <summary>Releases the commit right of the run, or of the run around a nested one.</summary>
     public void ReleaseCommitRight() =>
@@ -360,18 +356,12 @@ internal sealed class InvocationRun : IFetchMeter, IDisposable
 
     public void Inherit(in TraceRef span)
     {
-        var rule = Commits.Contexts;
-        if (Call.Function is { Traits.LoadsContext: true } or { Batch: not null })
-        {
-            Call.Context = rule.Narrow(Call.Context, "A batch or a workflow");
-        }
-
         foreach (var source in _function.Plan.Of<IContextSource>())
         {
             source.AddTo(Call, Function);
         }
 
-        Context = rule.WithFormat(Call.Inherited) with { Trace = span };
+        Context = Call.Inherited with { Trace = span };
     }
 
     /// <summary>Returns the context of work that the function's code starts now.</summary>
@@ -386,7 +376,7 @@ internal sealed class InvocationRun : IFetchMeter, IDisposable
             Baggage = rule.ReadsScopes ? rule.Read(baggage, ambient?.Sender?.Scope()) : baggage,
         };
         context = context.InTenant(SelectedTenant);
-        return context.PrefersTags && PartitionKeyText.IsTruncated(Call.PartitionKey)
+        return PartitionKeyText.IsTruncated(Call.PartitionKey)
             ? context.WithLongKey(CallKey.FindLongText(Call))
             : context;
     }

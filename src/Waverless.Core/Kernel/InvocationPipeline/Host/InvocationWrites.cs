@@ -27,7 +27,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
     )
     {
         if (
-            run.Node.Batches.Isolates(events)
+            events.IsInEvent
             && run.Transaction is { Writes: var writes }
             && writes.ReplacesEvent(batch.Commit, run.Catalog.TriggersOn(run.Call.Address.App))
         )
@@ -271,8 +271,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
                         run.Call.PartitionKey,
                         context,
                         run.Commits.NowMs
-                    ),
-                    run.Commits.Contexts
+                    )
                 )
                     is { } refused
             )
@@ -280,7 +279,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
                 return ProcessResult(refused, writes, conditions: 0);
             }
 
-            run.Node.Transactions.AdmitMessages(transaction.Writes, batch.Messages);
+            transaction.Writes.Reserve(batch.Messages, run.Commits);
 
             run.Hold(AtomicBuffer.MemoryOf(writes, batch.Messages));
             transaction.Writes.Add(

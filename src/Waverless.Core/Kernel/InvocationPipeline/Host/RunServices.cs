@@ -14,8 +14,4 @@ internal sealed class RunServices
     public required InvocationListeners Listeners { get; init; }
 
     public required ThreadWaiter Waiter { get; init; }
-
-    public required ITransactionRules Transactions { get; init; }
-
-    public required IBatchRules Batches { get; init; }
 }

@@ -65,9 +65,8 @@ internal sealed class LoopGuard(
     /// <summary>Counts the invocation in its chain of events, also across delays and other apps.</summary>
     public void CountHop()
     {
-        // Only records with tags can store the count.
         if (
-            host is not InvocationHost { Run: { Context.PrefersTags: true } run }
+            host is not InvocationHost { Run: var run }
             || !(Call.IsEventTriggered || (run.Context.FollowsEvent && !IsCalledByOwnApp))
         )
         {

@@ -18,8 +18,6 @@ internal sealed class CallRecorder(
     CallLog log
 )
 {
-    private IResultRules Rules => commits.Catalog.Plugins.Find<IResultRules>()!;
-
     /// <summary>
     /// Returns the recorded result of a call. If there is none, makes the call and records its
     /// result.
@@ -63,7 +61,11 @@ internal sealed class CallRecorder(
                 return response;
             }
 
-            Rules.DemandRepeatable(caller.Address, callee);
+            throw new InvocationRefusedException(
+                InvocationStatus.TooLarge,
+                $"An earlier run of '{caller.Address}' has called '{callee}', and the response was too "
+                    + "large to record. The call is not repeated. Return the key of a blob instead."
+            );
         }
 
         // Let other atomic functions commit to the partition during the call. Otherwise a called
@@ -97,7 +99,7 @@ internal sealed class CallRecorder(
 
         if (result.IsCompleted)
         {
-            var call = RecordedCall.Of(hash, result, Rules.RoomAfter(log.ResultBytes));
+            var call = RecordedCall.Of(hash, result, StoredResults.RoomAfter(log.ResultBytes));
             log.Record(ordinal, slot is null ? call : call with { DeadlineMs = slot.DeadlineMs });
             if (slot is { IsRecorded: false })
             {
@@ -119,7 +121,7 @@ internal sealed class CallRecorder(
             log.KeyOf(ordinal),
             hash,
             deadlineMs,
-            Rules.CallBytesMax
+            commits.Limits.ResultBytesMax
         );
     }
 

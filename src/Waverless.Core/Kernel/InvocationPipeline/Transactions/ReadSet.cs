@@ -44,10 +44,10 @@ internal sealed class ReadSet(InvocationRun run, int bytesMax = int.MaxValue)
     private int _bytes;
     private int _heldBytes;
 
-    /// <summary>Whether a further key or range may exceed a limit on their numbers.</summary>
+    /// <summary>Whether the set has so many keys or ranges that they count as bulk input.</summary>
     public bool IsFull =>
-        _marks?.Count >= TransactionLimits.ReadsMax
-        || _ranges?.Count >= TransactionLimits.RangesMax;
+        _marks?.Count >= TransactionLimits.BulkReads
+        || _ranges?.Count >= TransactionLimits.BulkRanges;
 
     /// <summary>Whether the set omits the data that the function cannot write.</summary>
     public bool LacksInputs { get; private set; }
@@ -58,7 +58,7 @@ internal sealed class ReadSet(InvocationRun run, int bytesMax = int.MaxValue)
     /// <summary>Whether the run has scanned data that it cannot write, or has read many keys.</summary>
     public bool HasBulkInput =>
         LacksInputs
-        || _marks?.Count >= TransactionLimits.ReadsMax
+        || _marks?.Count >= TransactionLimits.BulkReads
         || Ranges.Any(range => IsInput(new(range.From, range.To)));
 
     private IEnumerable<(KvKey From, KvKey To)> Ranges =>
@@ -113,8 +113,6 @@ internal sealed class ReadSet(InvocationRun run, int bytesMax = int.MaxValue)
             return;
         }
 
-        run.Node.Transactions.AdmitKey(run.Call.Address, Marks.Count);
-
         Marks.Add(new KvKey(key.Span.ToArray()), (mark, isRequired));
         Grow(BytesOf(key));
     }
@@ -156,8 +154,6 @@ internal sealed class ReadSet(InvocationRun run, int bytesMax = int.MaxValue)
             from = Earlier(known.From, from);
             to = Later(known.To, to);
         }
-
-        run.Node.Transactions.AdmitRange(run.Call.Address, _ranges.Count);
 
         _ranges.Add((new KvKey(from.Span.ToArray()), new KvKey(to.Span.ToArray())));
         Grow(BytesOf(from, to));
@@ -223,7 +219,11 @@ internal sealed class ReadSet(InvocationRun run, int bytesMax = int.MaxValue)
     }
 
     public InvocationRefusedException TooManyBytes() =>
-        TransactionRules.TooManyReads(run.Call.Address, $"{bytesMax} bytes of keys");
+        new(
+            InvocationStatus.TooManyReads,
+            $"'{run.Call.Address}' read more than {bytesMax} bytes of keys in one run. Scan a single range, "
+                + "which can contain any number of keys, or use 'isolation: snapshot'."
+        );
 
     /// <summary>
     /// Makes a commit conditional on the recorded keys and ranges being unchanged. Ranges are
@@ -296,7 +296,7 @@ internal sealed class ReadSet(InvocationRun run, int bytesMax = int.MaxValue)
 
         foreach (var (from, to) in Ranges)
         {
-            var range = new KvRange(from, to, TransactionLimits.ReadsMax);
+            var range = new KvRange(from, to, TransactionLimits.BulkReads);
             var before = await old.ScanAsync(range, KeyArea.Data, ct);
             var after = await newer.ScanAsync(range, KeyArea.Data, ct);
             if (

@@ -50,15 +50,13 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
             : $"'{run.Call.Address}' did not get its turn on a contended key in time. Try "
                 + "again later, or spread the writes over more keys.";
 
-    private ITransactionRules Rules => run.Node.Transactions;
-
     private ReadSet Reads
     {
         get
         {
             if (_reads is null)
             {
-                _reads = new(run, Rules.ReadBytesMax);
+                _reads = new(run, run.Commits.Limits.BatchBytesMax / 4);
                 if (_dependsOnFirst)
                 {
                     _reads.Record(_first!.Value.Key, _first.Value.Mark);
@@ -180,7 +178,7 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
     public async ValueTask<Commit> CompleteAsync(bool hasExternalEffects)
     {
         var commit = Writes.Complete(run.Attempt);
-        var checksReads = hasExternalEffects || Rules.ChecksReads(Writes);
+        var checksReads = hasExternalEffects || !Writes.IsReadOnly;
         if (_reads is null && IsSerializable)
         {
             if (checksReads && _dependsOnFirst)
@@ -544,7 +542,7 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
         run.CommitsOnce
         && (Reads.LacksInputs || run.IsNested || run.KeepsResult || run.IsLong)
         && Reads.HasBulkInput
-        && Rules.CanBackdate(run.Function, run.Catalog, Writes);
+        && Backdating.Allows(run.Function, run.Catalog, Writes);
 
     private void RecordRead(KvKey key, ReadMark mark, bool isRequired = false)
     {
@@ -554,8 +552,9 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
         }
     }
 
-    // A key of an invalid length can never be written.
+    // A key of an invalid length can never be written. Many unique values share a guard, and the condition
+    // on the scanned range already finds a duplicate.
     private bool NeedsCondition(KvKey key) =>
         (uint)(key.Span.Length - 1) < run.Commits.Limits.KeyBytesMax
-        && (!IsSerializable || Rules.NeedsCondition(key));
+        && (!IsSerializable || !DerivedKeys.IsGuard(key.Span));
 }

@@ -8,7 +8,7 @@ using Waverless.Serialization;
 namespace Waverless.Kv;
 
 /// <summary>Methods that enqueue messages from host code.</summary>
-/// <remarks>With the defaults of 1.2, a refused write throws <see cref="KvWriteException"/>.</remarks>
+/// <remarks>A refused write throws <see cref="KvWriteException"/>.</remarks>
 public static class KvStoreMessageExtensions
 {
     /// <summary>Enqueues a message for a function.</summary>

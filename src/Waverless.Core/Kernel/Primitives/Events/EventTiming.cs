@@ -17,5 +17,8 @@ internal sealed record DebounceTiming(byte Priority, uint QuietMs, uint DelayMax
 {
     public static DebounceTiming Released { get; } = new(0, 0, 0);
 
+    /// <summary>Whether the record had no tagged fields, so that its slot lacks the tenant.</summary>
+    public bool IsUntagged { get; init; }
+
     public override EventTraits Traits => EventTraits.Merged;
 }

@@ -42,9 +42,6 @@ public sealed record KvLimits
     /// <summary>Maximum number of messages in one commit.</summary>
     internal int MessagesMax { get; init; } = 1_000;
 
-    /// <summary>
-    /// Maximum size of a stored response with <c>KeepLargeResults</c>. The default fits into an ordinary
-    /// value as Base64.
-    /// </summary>
+    /// <summary>Maximum size of a stored response. The default fits into a value as Base64.</summary>
     internal int ResultBytesMax { get; init; } = 512 * 1024;
 }

@@ -10,12 +10,6 @@ public static class MessageLimits
     public const int PayloadBytesMax = 1024 * 1024;
 
     /// <summary>
-    /// Maximum number of messages in one batch or in one run of an atomic function. With the defaults
-    /// of 1.2, their total size is limited instead.
-    /// </summary>
-    public const int MessagesMax = 1_000;
-
-    /// <summary>
     /// Maximum length of an idempotency, ordering or partition key in UTF-8 bytes.
     /// </summary>
     public const int KeyBytesMax = 255;

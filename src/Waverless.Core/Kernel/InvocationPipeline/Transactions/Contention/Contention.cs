@@ -19,9 +19,6 @@ internal sealed class Contention(
 {
     public SandboxBudget Memory { get; } = SandboxBudget.OfHeap();
 
-    /// <summary>Whether a commit right ends when its run becomes long.</summary>
-    public bool LimitsCommitRight { get; init; }
-
     public HotKeys Hot { get; } = new(delays);
 
     public CommitRights CommitRights { get; } = new(locks.Deadlocks);
@@ -72,10 +69,7 @@ internal sealed class Contention(
             if (rerun.CommitRight is not { IsHeld: true })
             {
                 rerun.CommitRight = await CommitRights.EnterAsync(call.Invocation, bound.Token);
-                if (LimitsCommitRight)
-                {
-                    rerun.CommitRight.EndAfter(TransactionLimits.LongRun, delays);
-                }
+                rerun.CommitRight.EndAfter(TransactionLimits.LongRun, delays);
             }
             else
             {

@@ -291,7 +291,7 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
 
     // The requests of one slow function keep their queue, because they would only conflict without it.
     private bool DelaysRequest(KeyHold hold) =>
-        hold is { Run: { YieldsIfLong: true } run, Mode: not HoldMode.Write }
+        hold is { Run: { } run, Mode: not HoldMode.Write }
         && (
             hold.Key.IsLong(run.Function)
             || (

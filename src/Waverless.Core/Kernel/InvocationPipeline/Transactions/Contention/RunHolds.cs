@@ -27,9 +27,6 @@ internal sealed class RunHolds(
 
     public bool HasExternalTransaction => function.HasExternalTransaction;
 
-    /// <summary>Whether the run loses its holds if it is long and a request waits.</summary>
-    public bool YieldsIfLong { get; init; }
-
     /// <summary>All holds that the run has requested, including those that have ended.</summary>
     public List<KeyHold> Holds { get; } = [];
 

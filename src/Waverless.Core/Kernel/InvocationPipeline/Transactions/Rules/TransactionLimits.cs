@@ -3,10 +3,10 @@ namespace Waverless.Transactions;
 /// <summary>Limits of atomic functions.</summary>
 internal static class TransactionLimits
 {
-    /// <summary>Maximum size of a commit with <c>LongTransactions</c>.</summary>
+    /// <summary>Maximum size of a commit.</summary>
     public const int BytesMax = 64 << 20;
 
-    /// <summary>Maximum number of operations in such a commit, because tiny ones also cost memory.</summary>
+    /// <summary>Maximum number of operations in a commit, because tiny ones also cost memory.</summary>
     public const int OperationsMax = 1_000_000;
 
     /// <summary>Maximum size of a response that the built-in engines store.</summary>
@@ -15,17 +15,11 @@ internal static class TransactionLimits
     /// <summary>Duration from which a run is long, and must not delay requests.</summary>
     public static readonly TimeSpan LongRun = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// Maximum number of keys that a serializable run can read without <c>LongTransactions</c>. A run that
-    /// reads more keys fails with <c>TooManyReads</c>.
-    /// </summary>
-    public const int ReadsMax = 1_000;
+    /// <summary>Number of keys from which the reads of a run count as bulk input.</summary>
+    public const int BulkReads = 1_000;
 
-    /// <summary>
-    /// Maximum number of separate ranges that a serializable run can scan. A run that scans more
-    /// ranges fails with <c>TooManyReads</c>. The pages of one scan count as one range.
-    /// </summary>
-    public const int RangesMax = 64;
+    /// <summary>Number of ranges from which a run that checks no reads stops recording them.</summary>
+    public const int BulkRanges = 64;
 
     /// <summary>
     /// Number of conflicts after which an invocation gets the exclusive right to commit in its partition.
@@ -44,11 +38,8 @@ internal static class TransactionLimits
     /// </summary>
     public const int CallsMax = 1_000;
 
-    /// <summary>
-    /// Maximum size in bytes of a call's recorded result without <c>KeepLargeResults</c>. With a larger
-    /// result, the call is made again if the calling function is retried.
-    /// </summary>
-    public const int ResultBytesMax = 64 * 1024;
+    /// <summary>Size up to which a run keeps a call's result even if its memory is used up.</summary>
+    public const int SmallResultBytes = 64 * 1024;
 
     /// <summary>
     /// Number of hours after which a call's recorded result expires if the calling function's event

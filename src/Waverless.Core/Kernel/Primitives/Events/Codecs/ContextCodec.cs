@@ -32,7 +32,7 @@ internal static class ContextCodec
     /// <param name="recordTags">One bit for each tag that the enclosing record reads.</param>
     public static WorkContext? Decode(ReadOnlySpan<byte> encoded, ulong recordTags = 0)
     {
-        var context = new WorkContext { PrefersTags = true };
+        var context = default(WorkContext);
         var fields = new FieldReader(encoded);
         List<(BaggageTag, string)>? values = null;
         string? tenant = null;

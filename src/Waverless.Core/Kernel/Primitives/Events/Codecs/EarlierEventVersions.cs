@@ -5,7 +5,7 @@ using Waverless.Binary;
 
 namespace Waverless.Events;
 
-/// <summary>Stores in the fixed fields of versions 1 to 3 what version 4 has tagged fields for.</summary>
+/// <summary>Reads from the fixed fields of versions 1 to 3 what version 4 has tagged fields for.</summary>
 /// <remarks>
 /// <para>
 /// Version 3 ends with the length-prefixed trace state, in which a line feed and the values of
@@ -25,59 +25,11 @@ internal static class EarlierEventVersions
     private const ulong DebouncedMessage = ulong.MaxValue;
     private const int PriorityBytes = 2;
 
-    private static readonly SearchValues<char> Unreserved = SearchValues.Create(
-        "-._~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-    );
-
     private static ReadOnlySpan<byte> Name => "wvl="u8;
 
     private static ReadOnlySpan<byte> NameBeforeFlow => "wvk="u8;
 
     private static ReadOnlySpan<byte> FlowName => ",wvf="u8;
-
-    public static EventFlags FlagsOf(EventRecord record) =>
-        HasEntry(record) ? record.Flags | EntryFlag : record.Flags;
-
-    public static bool HasState(EventRecord record) =>
-        HasEntry(record)
-        || record.Context.TraceState is not null
-        || record.Context.Baggage.Scoped is not null;
-
-    /// <summary>Returns the record with its timing in the fixed fields.</summary>
-    public static EventRecord Flatten(EventRecord record) =>
-        record.Timing switch
-        {
-            DueTiming due => record with { KeyRevision = (ulong)-due.DueMs },
-            DebounceTiming(var priority, var quietMs, var delayMaxMs) => record with
-            {
-                Cascade = new(
-                    priority,
-                    ((ulong)quietMs << 32) | delayMaxMs,
-                    0,
-                    record.Cascade.Depth
-                ),
-                OrderingKey = record.Kind.IsKeyChange() ? "d"u8.ToArray() : record.OrderingKey,
-                KeyRevision = record.Kind.IsKeyChange() ? record.KeyRevision : DebouncedMessage,
-            },
-            _ => record,
-        };
-
-    /// <summary>Writes the trace state, and returns its length. An empty span only measures it.</summary>
-    public static int WriteState(Span<byte> to, EventRecord record)
-    {
-        var text = StateOf(record.Context).AsSpan();
-        var bytes =
-            (HasEntry(record) ? EntryBytes(record.PartitionKey, record.Context) : 0)
-            + Encoding.UTF8.GetByteCount(text);
-        if (!to.IsEmpty)
-        {
-            to = to[Leb128.Write(to, (ulong)bytes)..];
-            to = to[(HasEntry(record) ? WriteEntry(to, record.PartitionKey, record.Context) : 0)..];
-            Encoding.UTF8.GetBytes(text, to);
-        }
-
-        return Leb128.Length((ulong)bytes) + bytes;
-    }
 
     public static bool TryRead(
         ReadOnlySpan<byte> rest,
@@ -154,42 +106,13 @@ internal static class EarlierEventVersions
             (byte)times.RootNode,
             (uint)(times.BootId >> 32),
             (uint)times.BootId
-        );
+        )
+        {
+            IsUntagged = true,
+        };
         frame.Cascade = new(0, 0, 0, times.Depth);
     }
 
-    private static bool HasEntry(EventRecord record) =>
-        record.PartitionKey is not null || record.Context.HasFlow;
-
-    private static int EntryBytes(string? partitionKey, in WorkContext context) =>
-        Name.Length
-        + Escape(partitionKey).Length
-        + (
-            context.HasFlow
-                ? Escape(context.FairnessKey).Length + PriorityBytes + FlowName.Length + ";,".Length
-                : ",".Length
-        );
-
-    /// <summary>Writes the entry, and returns its length.</summary>
-    private static int WriteEntry(Span<byte> to, string? partitionKey, in WorkContext context)
-    {
-        (context.HasFlow ? NameBeforeFlow : Name).CopyTo(to);
-        var at = Name.Length + Encoding.UTF8.GetBytes(Escape(partitionKey), to[Name.Length..]);
-        if (context.HasFlow)
-        {
-            FlowName.CopyTo(to[at..]);
-            at += FlowName.Length;
-            at += Encoding.UTF8.GetBytes(Escape(context.FairnessKey), to[at..]);
-            to[at++] = (byte)(context.IsKeyImplied ? ':' : ';');
-            to[at++] = "0123456789abcdef"u8[context.Priority >> 4];
-            to[at++] = "0123456789abcdef"u8[context.Priority & 15];
-        }
-
-        to[at] = (byte)',';
-        return at + 1;
-    }
-
-    /// <summary>Moves the entry from a trace state into a context, and returns the partition key.</summary>
     private static string? TakeEntry(scoped ref ReadOnlySpan<byte> state, ref WorkContext context)
     {
         var hasFlow = state.StartsWith(NameBeforeFlow);
@@ -229,9 +152,6 @@ internal static class EarlierEventVersions
         state = state[(end + 1)..];
         return value;
     }
-
-    private static string Escape(string? key) =>
-        key.AsSpan().ContainsAnyExcept(Unreserved) ? Uri.EscapeDataString(key!) : key ?? "";
 
     private static string? Unescape(ReadOnlySpan<byte> key) =>
         key.IsEmpty ? null : Uri.UnescapeDataString(Encoding.UTF8.GetString(key));

@@ -19,16 +19,16 @@ namespace Waverless.Events;
 /// LEB128 numbers.
 /// </para>
 /// <para>
-/// Version 2 uses the event flags (0 in version 1) and appends the error history. Version 3 then appends
-/// the trace state (<see cref="EarlierEventVersions"/>), and version 4 <see cref="EventFields"/> instead.
-/// A record without such fields has version 1 or 2, which every release reads.
+/// Version 2 uses the event flags (0 in version 1) and appends the error history. Version 4 then appends
+/// <see cref="EventFields"/>, and a record without such fields has version 1 or 2. Only earlier releases
+/// have written version 3 (<see cref="EarlierEventVersions"/>).
 /// </para>
 /// </remarks>
 internal static class EventRecordCodec
 {
     public const byte Version = 1;
     public const byte VersionWithErrors = 2;
-    public const byte VersionWithTraceState = 3;
+    private const byte VersionWithTraceState = 3;
     private const byte VersionWithTags = 4;
     private const int FixedBytes = 72;
     private const int FlagsOffset = 3;
@@ -158,30 +158,25 @@ internal static class EventRecordCodec
             };
     }
 
-    /// <summary>Selects the version, and returns the record in the form that this version stores.</summary>
-    private static byte Prepare(ref EventRecord record)
+    private static byte VersionOf(EventRecord record)
     {
-        var (context, hasState) = (record.Context, EarlierEventVersions.HasState(record));
-        var hasTags = context.PrefersTags
-            ? hasState
-                || record.Timing is not null
-                || record.StartedBy is not null
-                || !context.Baggage.IsEmpty
-            : context.Baggage.NeedsTags || record.Timing is ExpiryTiming;
-        if (hasTags || record.Node != 0)
+        if (HasFields(record))
         {
             return VersionWithTags;
         }
 
-        record = record.Timing is null ? record : EarlierEventVersions.Flatten(record);
-        return hasState ? VersionWithTraceState
-            : record.Flags != EventFlags.None || !record.Errors.IsEmpty ? VersionWithErrors
+        return record.Flags != EventFlags.None || !record.Errors.IsEmpty
+            ? VersionWithErrors
             : Version;
     }
 
+    private static bool HasFields(EventRecord record) =>
+        record is not { PartitionKey: null, Timing: null, StartedBy: null, Node: 0 }
+        || record.Context is not { HasFlow: false, TraceState: null, Baggage.IsEmpty: true };
+
     private static int Measure(EventRecord record)
     {
-        var version = Prepare(ref record);
+        var version = VersionOf(record);
         var bytes =
             FixedBytes + PrefixedBytes(record.Key.Length) + PrefixedBytes(record.Payload.Length);
         bytes +=
@@ -194,23 +189,18 @@ internal static class EventRecordCodec
         }
 
         bytes += version > Version ? EventErrors.Bytes(record.Errors, record.StackTrace) : 0;
-        return version switch
-        {
-            VersionWithTags => bytes + PrefixedBytes(EventFields.Write([], record)),
-            VersionWithTraceState => bytes + EarlierEventVersions.WriteState([], record),
-            _ => bytes,
-        };
+        return version == VersionWithTags
+            ? bytes + PrefixedBytes(EventFields.Write([], record))
+            : bytes;
     }
 
     private static void Write(EventRecord record, Span<byte> to)
     {
-        var version = to[0] = Prepare(ref record);
+        var version = to[0] = VersionOf(record);
         var trace = record.Trace;
         to[1] = (byte)record.Kind;
         to[2] = trace.Flags;
-        to[FlagsOffset] = (byte)(
-            version == VersionWithTraceState ? EarlierEventVersions.FlagsOf(record) : record.Flags
-        );
+        to[FlagsOffset] = (byte)record.Flags;
         BinaryPrimitives.WriteInt32LittleEndian(to[4..], record.Attempt);
         BinaryPrimitives.WriteInt32LittleEndian(to[8..], record.Cascade.Depth);
         BinaryPrimitives.WriteUInt32LittleEndian(to[12..], record.Cascade.RootNode);
@@ -246,10 +236,6 @@ internal static class EventRecordCodec
                 rest[Leb128.Write(rest, (ulong)EventFields.Write([], record))..],
                 record
             );
-        }
-        else if (version == VersionWithTraceState)
-        {
-            EarlierEventVersions.WriteState(rest, record);
         }
     }
 

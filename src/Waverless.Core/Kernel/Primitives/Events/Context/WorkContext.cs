@@ -61,9 +61,6 @@ internal readonly record struct WorkContext
     /// <summary>The rights of a sender without a tenant. Not stored.</summary>
     public TenantAccess Access { get; init; }
 
-    /// <summary>Whether records have tagged fields, even if an earlier version could store them.</summary>
-    public bool PrefersTags { get; init; }
-
     /// <summary>Whether there is a fairness key, or a priority other than normal.</summary>
     public bool HasFlow => FairnessKey is not null || Priority != EventPosition.NormalPriority;
 

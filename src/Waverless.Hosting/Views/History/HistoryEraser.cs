@@ -6,16 +6,10 @@ using Waverless.Nodes;
 
 namespace Waverless.Hosting.Views;
 
-/// <summary>Applies the erasure of a key to the history.</summary>
-internal interface IHistoryEraser
+/// <summary>Erases the key from the history of every node.</summary>
+internal sealed class HistoryEraser(IServiceProvider services)
 {
     /// <summary>Returns why the erasure is incomplete, or null.</summary>
-    Task<string?> EraseAsync(string app, KvKey key, CancellationToken ct);
-}
-
-/// <summary>Erases the key from the history of every node.</summary>
-internal sealed class HistoryEraser(IServiceProvider services) : IHistoryEraser
-{
     public async Task<string?> EraseAsync(string app, KvKey key, CancellationToken ct)
     {
         var (self, views) = (

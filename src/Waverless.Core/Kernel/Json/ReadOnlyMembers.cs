@@ -9,17 +9,14 @@ namespace Waverless.Compatibility;
 /// <summary>Decides whether reads restore the members that have no public setter.</summary>
 internal static class ReadOnlyMembers
 {
-    public const string SkipSwitch = "Waverless.SkipReadOnlyMembers";
-
-    /// <summary>Whether the hosts of this process have the defaults of 1.0.</summary>
-    public static bool AreSkipped { get; set; }
-
-    /// <summary>Returns whether a runtime option skips the members of a type. Null if none is set.</summary>
+    /// <summary>Returns the runtime option that declares the members of a type, or null.</summary>
     public static bool? OptionFor(Type type) =>
-        AppContext.TryGetSwitch($"{SkipSwitch}.{type}", out var skips)
-        || AppContext.TryGetSwitch(SkipSwitch, out skips)
+        AppContext.TryGetSwitch($"Waverless.SkipReadOnlyMembers.{type}", out var skips)
             ? skips
             : null;
+
+    /// <summary>Returns whether the members of a type keep the values of the constructor.</summary>
+    public static bool AreSkipped(Type type) => OptionFor(type) == true;
 
     /// <summary>
     /// Returns whether a public constructor takes a member that callers can change later, but not the
@@ -83,7 +80,7 @@ internal sealed class StaleMemberScope : IDisposable
     )
     {
         // The option for one type declares the members of a type that the user cannot change.
-        if (AppContext.TryGetSwitch($"{ReadOnlyMembers.SkipSwitch}.{type}", out _))
+        if (ReadOnlyMembers.OptionFor(type) is not null)
         {
             return set;
         }
