@@ -21,8 +21,14 @@ public sealed record StorageLimits
     /// <summary>
     /// Maximum size in bytes of the change log of a partition. The newest commits are always kept.
     /// </summary>
-    /// <value>Default: null, which means the partition's quota if it has one, but at least 16 MiB.</value>
+    /// <value>
+    /// Default: null, which means 16 MiB. A partition from before version 2.0.0 is instead limited only by
+/// its quota, but to no less than 16 MiB.
+    /// </value>
     public long? ChangeLogBytesMax { get; init; }
+
+    /// <summary>Whether the host has set a maximum age, which then applies to every partition.</summary>
+    internal bool HasChangeLogRetention { get; init; }
 
     /// <summary>
     /// Maximum number of waiting commits per partition. Further commits are rejected as overloaded.

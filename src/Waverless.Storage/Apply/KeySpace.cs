@@ -33,7 +33,7 @@ internal enum KeySpace : byte
     /// <summary>Changes made by each commit.</summary>
     ChangeLog = 7,
 
-    /// <summary>Revision after which the change log starts.</summary>
+    /// <summary>Revision after which the change log starts, and the mark of its default limits.</summary>
     ChangeLogFloor = 8,
 
     /// <summary>System records, such as timers and blob chunks.</summary>

@@ -32,6 +32,12 @@ internal sealed class PartitionState
     /// </summary>
     public ulong ChangeLogFloor { get; set; }
 
+    /// <summary>Whether the change log has the default limits, unless the host sets others.</summary>
+    public bool HasDefaultLimits { get; private set; }
+
+    /// <summary>Whether the next batch must add the <see cref="DefaultLimitsMark"/>.</summary>
+    public bool NeedsLimitsMark { get; set; }
+
     /// <summary>Bytes that the unwritten batch adds to the change log.</summary>
     public long AddedChangeBytes { get; set; }
 
@@ -85,6 +91,11 @@ internal sealed class PartitionState
             state.StoreTimeMs = new ChangeRecordReader(log.Value).StoreTimeMs;
         }
 
+        var isMarked = DefaultLimitsMark.Exists(keyspace, keys);
+        var isNew =
+            state.LastRevision == 0 || FirstRevision.IsCreation(keyspace, keys, state.LastRevision);
+        state.HasDefaultLimits = isMarked || isNew;
+        state.NeedsLimitsMark = isNew && !isMarked;
         return state;
     }
 

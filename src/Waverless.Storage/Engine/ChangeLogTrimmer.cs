@@ -48,6 +48,16 @@ internal sealed class ChangeLogTrimmer(
         }
     }
 
+    /// <summary>Adds the <see cref="DefaultLimitsMark"/> to the first batch of a partition.</summary>
+    public void MarkInto(RecordBatch batch, PartitionState state)
+    {
+        if (state.NeedsLimitsMark)
+        {
+            DefaultLimitsMark.AddTo(batch, keys);
+            state.NeedsLimitsMark = false;
+        }
+    }
+
     /// <summary>Updates the size after a batch was written.</summary>
     public void OnWritten(PartitionState state)
     {
@@ -73,6 +83,14 @@ internal sealed class ChangeLogTrimmer(
     /// </remarks>
     public bool MarkExpired(long untilMs)
     {
+        if (
+            !context.Limits.HasChangeLogRetention
+            && !DefaultLimitsMark.Exists(context.Keyspace, keys)
+        )
+        {
+            return false;
+        }
+
         var (expired, previous, last) = (0UL, 0UL, progress.Last);
         using var log = KeyspaceScan.OpenChangeLog(context.Keyspace, keys, progress.Floor);
         while (log.MoveNext() && RevisionOf(log) <= last)
@@ -116,11 +134,14 @@ internal sealed class ChangeLogTrimmer(
     private static ulong RevisionOf(KeyCursor log) =>
         BinaryPrimitives.ReadUInt64BigEndian(log.Key[PartitionKeys.PrefixBytes..]);
 
+    private static long DefaultBytesMaxOf(PartitionState state) =>
+        state.HasDefaultLimits
+            ? StorageLimits.ChangeLogBytesDefault
+            : Math.Max(state.QuotaBytes, StorageLimits.ChangeLogBytesDefault);
+
     private ulong FloorBySize(PartitionState state)
     {
-        var max =
-            context.Limits.ChangeLogBytesMax
-            ?? Math.Max(state.QuotaBytes, StorageLimits.ChangeLogBytesDefault);
+        var max = context.Limits.ChangeLogBytesMax ?? DefaultBytesMaxOf(state);
         if (max == long.MaxValue)
         {
             return 0;

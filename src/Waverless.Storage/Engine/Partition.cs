@@ -318,6 +318,11 @@ internal sealed partial class Partition
     /// <summary>A batch may trim or restart the change log. Watchers must notice that first.</summary>
     private void Trim()
     {
+        if (_batch.Count > 0)
+        {
+            Trimmer.MarkInto(_batch, GetState());
+        }
+
         if (_batch.Count > 0 && _touched is null)
         {
             Trimmer.TrimInto(_batch, GetState());

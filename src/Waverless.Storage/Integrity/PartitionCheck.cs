@@ -53,6 +53,9 @@ internal sealed class PartitionCheck(
             case KeySpace.ChangeLog:
                 _history.CheckCommit(rest, value);
                 break;
+            case KeySpace.ChangeLogFloor when rest is [1]:
+                // The DefaultLimitsMark has no content.
+                break;
             case KeySpace.ChangeLogFloor:
                 _history.SetFloor(value);
                 break;
