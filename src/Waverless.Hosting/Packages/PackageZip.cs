@@ -13,6 +13,9 @@ internal static class PackageZip
     /// </summary>
     private const int UnixLink = 0xA1FF;
 
+    /// <summary>Comment of a stored version that has today's rules. No hash covers the comment.</summary>
+    private const string CurrentRules = "waverless 2";
+
     /// <summary>
     /// The highest package limits that the zip format and the maximum array length allow. Stricter
     /// limits are not needed here, because a node checks each package when it is uploaded.
@@ -30,6 +33,7 @@ internal static class PackageZip
         using var bytes = new MemoryStream();
         using (var zip = new ZipArchive(bytes, ZipArchiveMode.Create))
         {
+            zip.Comment = package.Manifest.IsEarlierUpload ? null : CurrentRules;
             foreach (
                 var (path, content) in package.Files.OrderBy(f => f.Key, StringComparer.Ordinal)
             )
@@ -52,6 +56,15 @@ internal static class PackageZip
 
     /// <summary>Reads a package from the content of a zip file.</summary>
     /// <exception cref="AppRejectedException">The zip file is not a valid package.</exception>
-    public static AppPackage Unpack(byte[] zip, string app) =>
-        AppPackageReader.FromZip(zip, app, Limits, isRestored: true, isStored: true);
+    public static AppPackage Unpack(byte[] zip, string app)
+    {
+        var package = AppPackageReader.FromZip(zip, app, Limits, isRestored: true, isStored: true);
+        using var archive = new ZipArchive(new MemoryStream(zip));
+        return archive.Comment == CurrentRules
+            ? package
+            : package with
+            {
+                Manifest = package.Manifest with { IsEarlierUpload = true },
+            };
+    }
 }

@@ -287,7 +287,7 @@ internal sealed class GuestResponse : IGuestState
             _possibleHead is null
             || (Guest.App.Traits.Http & GuestHttp.Command) == 0
             || Trigger is not { HasAnswer: false }
-            || Guest.Host is not InvocationHost { Run.Behaviors: var behaviors }
+            || Guest.Host is not InvocationHost { Run.Function.App.Manifest.IsEarlierUpload: false }
         )
         {
             return;
@@ -298,17 +298,11 @@ internal sealed class GuestResponse : IGuestState
         _possibleHead = isHead is null && !isLast ? output.ToArray() : null;
         if (isHead == true)
         {
-            var trap =
-                $"The output of {Guest.Call.Address} begins with CGI headers, but 'answer' is not set.";
-            if (behaviors.RequireCgiAnswer)
-            {
-                throw new GuestFaultException(
-                    InvocationStatus.Failed,
-                    $"{trap} {CgiRules.Advice}."
-                );
-            }
-
-            behaviors.Traps.Report(nameof(Behaviors.RequireCgiAnswer), trap, CgiRules.Advice);
+            throw new GuestFaultException(
+                InvocationStatus.Failed,
+                $"The output of {Guest.Call.Address} begins with CGI headers, but 'answer' is not set. "
+                    + $"{CgiRules.Advice}."
+            );
         }
     }
 

@@ -62,14 +62,14 @@ public sealed record AppManifest
     internal Type? KeyType { get; init; }
 
     /// <summary>The type that entities give to all keys of an app without tenants, or null.</summary>
-    /// <remarks>Only some levels use it as <see cref="KeyType"/>, so records can have any spelling.</remarks>
+    /// <remarks>Records of earlier releases can have any spelling of such a key.</remarks>
     internal Type? InferredKeyType { get; init; }
 
-    /// <summary>Returns the standard spelling of a stored partition key, at every level.</summary>
+    /// <summary>Returns the standard spelling of a stored partition key.</summary>
     internal string StandardKey(string key) =>
         PartitionKeySource.Respell(key, KeyType ?? InferredKeyType);
 
-    /// <summary>Returns the key that work has at other levels. Null if that is the same key.</summary>
+    /// <summary>Returns the key that work had in earlier releases. Null if that is the same key.</summary>
     /// <param name="key">Partition key of the work, in normal form. Null if it has none.</param>
     /// <param name="sent">Keys that the sender has written, in normal form.</param>
     internal string? OtherSpelling(string? key, params ReadOnlySpan<string?> sent)
@@ -96,6 +96,10 @@ public sealed record AppManifest
 
     /// <summary>Whether the app consists of .NET functions that the host has added.</summary>
     internal bool IsManaged { get; init; }
+
+    /// <summary>Whether a release before 2.0.0 has stored this version.</summary>
+    /// <remarks>Such a version needs no declaration of its calls, its CGI output or its buckets.</remarks>
+    internal bool IsEarlierUpload { get; init; }
 
     /// <summary>Set when a node loads the app. Null unless the host confines the app.</summary>
     internal Confinement? Confinement { get; init; }

@@ -24,19 +24,13 @@ internal static class BoundaryRules
 
         if (
             declared.IsEmpty
-                ? boundary is { IsOfScript: true } || caller.Manifest.Traits.CallsUndeclared
+                ? boundary is { IsOfScript: true }
+                    || caller.Manifest.Traits.CallsUndeclared
+                    || caller.App.Manifest.IsEarlierUpload
                 : NamePattern.Covers(declared.AsSpan(), target.App, target.Function)
         )
         {
             return;
-        }
-
-        foreach (var grant in caller.App.Plugins.Of<ICallGrant>())
-        {
-            if (grant.Allows(caller, target))
-            {
-                return;
-            }
         }
 
         throw new InvocationRefusedException(
@@ -79,17 +73,11 @@ internal static class BoundaryRules
             : result;
     }
 
-    public static string Undeclared(DeployedFunction caller, FunctionAddress target) =>
+    private static string Undeclared(DeployedFunction caller, FunctionAddress target) =>
         $"'{caller.Address}' calls '{target}' of another app without declaring the call. "
         + (
             caller.App.Manifest.IsManaged
                 ? $"Add [Calls(\"{target}\")] or .Calls(\"{target}\") of the namespace Waverless.Permissions."
                 : "Add the address to the function's 'calls' in the manifest."
         );
-}
-
-/// <summary>Allows calls to other apps that a function has not declared.</summary>
-internal interface ICallGrant : IPlugin
-{
-    bool Allows(DeployedFunction caller, FunctionAddress target);
 }

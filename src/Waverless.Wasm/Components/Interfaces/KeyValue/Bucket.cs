@@ -82,10 +82,7 @@ internal sealed class Bucket(byte[] prefix)
     /// <summary>Returns false if the function is denied the bucket. Each key is checked at its use.</summary>
     internal bool CanOpen(GuestContext guest)
     {
-        if (
-            !guest.App.Component!.IsUnwrapped
-            && guest.App.Services?.GetService<Behaviors>()?.DenyUndeclaredBuckets != true
-        )
+        if (!guest.App.Component!.IsUnwrapped && guest.Call.App?.Manifest.IsEarlierUpload == true)
         {
             return true;
         }
