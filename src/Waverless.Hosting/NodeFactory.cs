@@ -112,7 +112,8 @@ internal static class NodeFactory
                 {
                     NodeId = cluster?.Self.Value ?? 1,
                     Behaviors = behaviors,
-                    ChangeLogRetention = options.ChangeLogRetention ?? TimeSpan.FromDays(7),
+                    ChangeLogRetention =
+                        options.ChangeLogRetention ?? NodeLimits.ChangeLogRetention,
                     Memory = memory,
                     Kv = engine.As<IRepartitionable>() is null
                         ? NodeLimits.OfBatches

@@ -23,7 +23,7 @@ public sealed record StorageLimits
     /// </summary>
     /// <value>
     /// Default: null, which means 16 MiB. A partition from before version 2.0.0 is instead limited only by
-/// its quota, but to no less than 16 MiB.
+    /// its quota, but to no less than 16 MiB.
     /// </value>
     public long? ChangeLogBytesMax { get; init; }
 

@@ -162,20 +162,6 @@ internal sealed class LogScope(LogScope? parent)
             return;
         }
 
-        // Declared for all tests, because most of them pass text to a host with lenient binding,
-        // many call other apps, and any timer can queue up on a slow machine.
-        if (
-            id == LogId.TrapMet
-            && (
-                text.Contains("'StrictBinding'", StringComparison.Ordinal)
-                || text.Contains("'DeclareCalls'", StringComparison.Ordinal)
-                || text.Contains("'StrictTimers'", StringComparison.Ordinal)
-            )
-        )
-        {
-            return;
-        }
-
         lock (_lock)
         {
             if (!_expected.Contains(id) && !_firstEntries.ContainsKey(id))

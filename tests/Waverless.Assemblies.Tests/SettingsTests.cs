@@ -47,18 +47,6 @@ public sealed partial class SettingsTests
         );
 
     [Fact]
-    public void The_upgrade_page_lists_every_compatibility_option() =>
-        Assert.Equal(
-            typeof(WaverlessCompatibilityOptions).GetProperties().Select(one => one.Name).Order(),
-            Repository
-                .Text("docs/reference/upgrade.md")
-                .Split("\n| `Waverless:Compatibility:")
-                .Skip(1)
-                .Select(row => row.Split('`')[0])
-                .Order()
-        );
-
-    [Fact]
     public void Released_settings_still_exist() =>
         ReleasedList.Verify("settings.txt", OfCode().Select(setting => setting.Split(" = ")[0]));
 

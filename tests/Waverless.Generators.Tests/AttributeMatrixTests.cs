@@ -263,7 +263,7 @@ public sealed class AttributeMatrixTests
                 );
             var sources = Get("AppSources");
             var functions = (IList)
-                sources.GetType().GetMethod("FunctionsFor")!.Invoke(sources, [Get("Behaviors")])!;
+                sources.GetType().GetMethod("MarkTenantKeys")!.Invoke(sources, [])!;
             return Describe(
                 (FunctionManifest)
                     functions[0]!.GetType().GetProperty("Manifest")!.GetValue(functions[0])!

@@ -16,7 +16,6 @@ namespace Waverless.Hosting;
 public sealed class CallerTests
 {
     [Fact]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task No_work_of_the_node_continues_on_the_callers_context()
     {
         using var folder = new TempFolder();
@@ -98,21 +97,13 @@ public sealed class CallerTests
     }
 
     [Fact]
-    public Task A_read_after_the_caller_cancels_throws_a_cancellation_and_logs_no_warning() =>
-        ReadAfterCancellationAsync<OperationCanceledException>(asEnded: null);
-
-    [Fact]
-    public Task TreatCancelledAsEnded_makes_that_read_an_invalid_operation() =>
-        ReadAfterCancellationAsync<InvalidOperationException>(asEnded: true);
-
-    private static async Task ReadAfterCancellationAsync<TException>(bool? asEnded)
+    public async Task A_read_after_the_caller_cancels_throws_a_cancellation_and_logs_no_warning()
     {
         TaskCompletionSource began = new(),
             left = new();
         var late = new TaskCompletionSource<Exception>();
         await using var node = await TestNode.StartAsync(w =>
             w.UseMemory()
-                .Configure(o => o.Compatibility.TreatCancelledAsEnded = asEnded)
                 .AddFunction(
                     "a/read",
                     async (FunctionContext context) =>
@@ -121,7 +112,7 @@ public sealed class CallerTests
                         await left.Task;
                         var read = context.GetTextAsync("key").AsTask();
                         late.SetResult(await Assert.ThrowsAnyAsync<Exception>(() => read));
-                        await (asEnded == true ? Task.CompletedTask : read);
+                        await read;
                     },
                     f => f.Reads("key")
                 )
@@ -135,7 +126,7 @@ public sealed class CallerTests
         left.SetResult();
 
         Assert.Equal(InvocationStatus.Cancelled, result.Status);
-        Assert.IsType<TException>(await late.Task, exactMatch: false);
+        Assert.IsType<OperationCanceledException>(await late.Task, exactMatch: false);
         await node.Host.StopAsync();
     }
 

@@ -12,11 +12,11 @@ namespace Waverless.Hosting;
 /// <summary>Settings with which a host starts, although they are probably a mistake.</summary>
 public sealed class DoubtfulSetupTests
 {
-    private const string NullFolder = """{"Waverless": {"Defaults": "1.3", "DataFolder": null}}""";
+    private const string NullFolder = """{"Waverless": {"DataFolder": null}}""";
 
     [Theory]
     [InlineData(NullFolder)]
-    [InlineData("""{"Waverless": {"Defaults": "1.3", "datafolder": {}, "DrainTimeout": "3s"}}""")]
+    [InlineData("""{"Waverless": {"datafolder": {}, "DrainTimeout": "3s"}}""")]
     [ExpectsLog(LogId.SettingDoubtful)]
     public async Task A_null_data_folder_in_a_file_is_logged_and_shown_by_doctor(string json)
     {

@@ -35,7 +35,6 @@ public sealed class NamedLimitTests
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
     [Fact]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task Generator_and_reflection_find_the_same_limits()
     {
         await using var node = await TestNode.StartAsync(w =>

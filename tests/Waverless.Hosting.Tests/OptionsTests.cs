@@ -11,9 +11,6 @@ namespace Waverless.Hosting;
 public sealed class OptionsTests
 {
     [Theory]
-    [InlineData("Defaults", "1.4", "'1.2' or '1.3'")]
-    [InlineData("Defaults", "latest", "'1.2' or '1.3'")]
-    [InlineData("Compatibility:StrictStartp", "true", "expected StrictStartup")]
     [InlineData("AttemptsMax", "0", "expected 1 to 100")]
     [InlineData("AttemptsMax", "101", "expected 1 to 100")]
     [InlineData("BacklogMax", "0", "expected 1 or more")]

@@ -7,12 +7,9 @@ namespace Waverless.Hosting;
 public sealed class OverlappingStartTests
 {
     [FullRunTheory]
-    [InlineData("Defaults", "1.2")]
-    [InlineData("DataFolderLockTimeout", "00:10:00")]
-    public async Task A_host_with_a_lock_timeout_starts_when_the_folder_is_released(
-        string key,
-        string value
-    )
+    [InlineData(null)]
+    [InlineData("00:10:00")]
+    public async Task A_host_starts_when_the_folder_is_released(string? timeout)
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "The test renames a folder with open files.");
         using var folder = new TempFolder();
@@ -27,7 +24,10 @@ public sealed class OverlappingStartTests
         Directory.Move(folder["old/store"], folder["new/store"]);
         var data = ("DataFolder", folder["new"]);
         var failure = await Assert.ThrowsAsync<StorageException>(() =>
-            TestNode.StartAsync(_ => { }, TestNode.Settings(data))
+            TestNode.StartAsync(
+                _ => { },
+                TestNode.Settings(data, ("DataFolderLockTimeout", "00:00:00"))
+            )
         );
         Assert.Contains(
             "Waverless:DataFolderLockTimeout",
@@ -40,7 +40,7 @@ public sealed class OverlappingStartTests
             _ => { },
             builder =>
             {
-                TestNode.Settings(data, (key, value))(builder);
+                TestNode.Settings(data, ("DataFolderLockTimeout", timeout))(builder);
                 builder.Logging.AddProvider(log);
             }
         );

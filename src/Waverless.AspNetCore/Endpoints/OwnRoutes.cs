@@ -25,7 +25,7 @@ internal static class OwnRoutes
         var sources = services.GetRequiredService<AppSources>();
         List<OwnRoute> own =
         [
-            .. from function in sources.FunctionsFor(new())
+            .. from function in sources.MarkTenantKeys()
             from trigger in function.Manifest.Http
             select new OwnRoute(function.Address, trigger, Describe(function, known))
             {

@@ -96,17 +96,6 @@ internal static class PartitionValue
             )
                 is not { } key
             || !place.ParseOnly([.. form[name].OfType<string>()]).Contradicts(key)
-            || (
-                !source.ComparesDefaults
-                && form[name] is [var only]
-                && declared.Parameters.Any(one =>
-                    one.Part == RequestPart.Form
-                    && place.IsUnset(
-                        only,
-                        one.IsKeyCopy ? one.Type : FormModels.TypeOfMember(one.Type, name)
-                    )
-                )
-            )
         )
         {
             return null;

@@ -40,8 +40,7 @@ internal sealed class FunctionTarget
         (Function, _services) = (function, services);
         var code = services
             .GetRequiredService<AppSources>()
-            .Functions.Find(one => one.Address == function.Address)
-            ?.For(new());
+            .Functions.Find(one => one.Address == function.Address);
         var bound = code?.Bind(KnownServices.Of(services));
         var declared = bound is null ? new() : EndpointMetadata.DeclarationOf(bound);
         List<object> own = [.. EndpointMetadata.Of(declared)];

@@ -65,7 +65,7 @@ internal sealed class GuardedApp : ILoadedApp
         _runtime.RunAsync(token => _inner.TrimAsync(instances, token), _runtime.LoadTimeout, ct);
 
     public ValueTask DrainAsync(CancellationToken ct) =>
-        _runtime.RunAsync(_inner.DrainAsync, GuardedRuntime.UnloadTimeout, ct);
+        _runtime.RunAsync(_inner.DrainAsync, _runtime.UnloadTimeout, ct);
 
     public async ValueTask DisposeAsync()
     {
@@ -323,7 +323,7 @@ internal sealed class GuardedApp : ILoadedApp
     {
         try
         {
-            await _runtime.RunAsync(step, GuardedRuntime.UnloadTimeout, CancellationToken.None);
+            await _runtime.RunAsync(step, _runtime.UnloadTimeout, CancellationToken.None);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

@@ -18,7 +18,7 @@ internal sealed class GuardedRuntime(IFunctionRuntime inner, GuardParts parts, i
         inner.ArtifactFiles.Count > 0 ? TimeSpan.FromMinutes(2) : TimeSpan.FromDays(1);
 
     /// <summary>Time limit for draining an app after its last invocation, and for disposing it.</summary>
-    public static TimeSpan UnloadTimeout { get; } = TimeSpan.FromSeconds(5);
+    public TimeSpan UnloadTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     public string Name { get; } = HostExtensions.CheckName(inner.Name, inner);
 

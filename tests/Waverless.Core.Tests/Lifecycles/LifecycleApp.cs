@@ -11,7 +11,7 @@ namespace Waverless.Lifecycles;
 
 /// <summary>The functions whose behavior <see cref="LifecycleModel"/> predicts.</summary>
 /// <remarks>An effect is a message to another app, so only committed runs count.</remarks>
-internal sealed class LifecycleApp(bool isKeyed, bool declaresCleanup)
+internal sealed class LifecycleApp(bool isKeyed)
 {
     public static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
@@ -79,10 +79,8 @@ internal sealed class LifecycleApp(bool isKeyed, bool declaresCleanup)
         }
         finally
         {
-            await (declaresCleanup ? flow.Cleanup(ReleaseAsync) : ReleaseAsync());
+            await flow.Cleanup(() => flow.Call(NameOf("clean"), $"{label}-release"));
         }
-
-        Task ReleaseAsync() => flow.Call(NameOf("clean"), $"{label}-release");
     }
 
     private async Task ChildAsync(WorkflowContext flow, string label)

@@ -16,9 +16,6 @@ internal sealed class LifecycleModel
     private bool _isLimited;
     private bool _isBroken;
 
-    /// <summary>Whether workflows follow the rules of level 1.3, instead of 1.2.</summary>
-    public required bool HasScopes { get; init; }
-
     /// <summary>The time in hours.</summary>
     public int Now { get; private set; }
 

@@ -16,7 +16,7 @@ internal sealed class LifecycleNode(Sim sim, bool isKeyed)
     public static readonly string[] WorkflowIds = ["w0", "w1"];
     public static readonly string[] TimerNames = ["hourly", "once", "nightly"];
 
-    private readonly LifecycleApp _app = new(isKeyed, sim.Level.Behaviors.ScopedWorkflows);
+    private readonly LifecycleApp _app = new(isKeyed);
     private readonly Dictionary<string, string> _jobs = [];
     private SimNode _node = null!;
     private int _partitions = isKeyed ? 3 : 1;

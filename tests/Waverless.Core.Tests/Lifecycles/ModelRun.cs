@@ -111,7 +111,7 @@ internal sealed class ModelRun(
 
         (Restart, _laterEvents) = (null, 0);
         _next?.Receive(Verb.Cancel);
-        if (model.HasScopes && Line == "clean-up")
+        if (Line == "clean-up")
         {
             // The failure has not left the code yet, and becomes the error of a cancelled workflow.
             _outcome = "Cancelled";

@@ -99,12 +99,8 @@ public sealed class ReferenceModelTests
     )]
     public void A_rare_sequence_follows_the_tables_with_and_without_keys(string script)
     {
-        foreach (var level in (string[])["1.2", TestLevel.Latest])
-        {
-            SimLevel.Select(level);
-            Run(seed: 1, script);
-            Run(seed: 2, script);
-        }
+        Run(seed: 1, script);
+        Run(seed: 2, script);
     }
 
     [FullRunFact]
@@ -151,14 +147,9 @@ public sealed class ReferenceModelTests
     private static void Run(int seed, string? script = null)
     {
         var sim = new Sim(seed);
-        if (!sim.Level.Behaviors.ScopedWorkflows)
-        {
-            // The tables of states do not apply to earlier levels.
-            sim.Level = new("1.2");
-        }
 
         var random = new Random(seed);
-        var model = new LifecycleModel { HasScopes = sim.Level.Behaviors.ScopedWorkflows };
+        var model = new LifecycleModel();
         var node = new LifecycleNode(sim, isKeyed: seed % 2 == 0);
         List<string> log = [];
         HashSet<string> terminated = [];
@@ -225,12 +216,6 @@ public sealed class ReferenceModelTests
                 await node.SettleAsync(0);
             }
 
-            if (!model.HasScopes && model.Paused.Contains("order") && operations.Any(IsSignal))
-            {
-                // At level 1.2, a run that starts within this time would receive a waiting event.
-                sim.Time.Advance(TimeSpan.FromMilliseconds(StoreClock.SkewMaxMs));
-            }
-
             expected.AddRange(model.Facts);
             actual.AddRange(await node.ReadFactsAsync());
             if (!expected.ToHashSet().SetEquals(actual))
@@ -242,8 +227,6 @@ public sealed class ReferenceModelTests
             }
         }
     }
-
-    private static bool IsSignal(Operation operation) => operation.Verb == Verb.Signal;
 
     private static (Operation[] Operations, int CrashAt) Parse(string round)
     {

@@ -18,9 +18,9 @@ internal sealed class RealNode : IAsyncDisposable
         Node = new Node(
             new NodeParts
             {
-                Engine = new MemoryStorageEngine(apps.Level.StorageLimits),
-                Contexts = apps.Level.CreateContexts(),
-                Settings = apps.Level.ApplyTo(new()),
+                Engine = new MemoryStorageEngine(SimHost.StorageLimits),
+                Contexts = SimHost.CreateContexts(),
+                Settings = SimHost.Complete(new()),
                 Runtimes = [apps.Runtime],
                 Threads = _threads,
                 Time = TimeProvider.System,

@@ -41,9 +41,6 @@ internal sealed class Sim
 
     public NodeSettings Settings { get; set; } = new();
 
-    /// <summary>The level of the nodes that start from now on.</summary>
-    public SimLevel Level { get; set; } = SimLevel.Current;
-
     /// <summary>Store for the history of invocations. Null for no history.</summary>
     public IHistoryStore? History { get; init; }
 
@@ -79,20 +76,20 @@ internal sealed class Sim
     /// <summary>Starts a node that has only .NET functions, on the disk of the previous one.</summary>
     public async Task<SimNode> BootAsync(ManagedFunctions functions)
     {
-        var contexts = Level.CreateContexts(Tenants);
-        var node = Build(functions.Runtime(Time, Level, contexts), contexts);
-        await node.Node.StartAsync(functions.VersionsAt(Level), default);
+        var contexts = SimHost.CreateContexts(Tenants);
+        var node = Build(functions.Runtime(Time, contexts), contexts);
+        await node.Node.StartAsync(functions.Versions, default);
         return node;
     }
 
     /// <summary>Loads .NET functions without a node, so that a scripted function can run them.</summary>
     public ValueTask<ILoadedApp> LoadAsync(ManagedFunctions functions) =>
         functions
-            .Runtime(Time, Level, Level.CreateContexts(Tenants))
-            .LoadAsync(functions.VersionsAt(Level).Single(), default);
+            .Runtime(Time, SimHost.CreateContexts(Tenants))
+            .LoadAsync(functions.Versions.Single(), default);
 
     public SimNode Build(IFunctionRuntime? runtime = null) =>
-        Build(runtime ?? Runtime, Level.CreateContexts(Tenants));
+        Build(runtime ?? Runtime, SimHost.CreateContexts(Tenants));
 
     public Task DelayAsync(int milliseconds) =>
         Loop.DelayAsync(TimeSpan.FromMilliseconds(milliseconds));

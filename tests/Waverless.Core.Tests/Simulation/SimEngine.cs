@@ -15,7 +15,7 @@ internal sealed class SimEngine(Sim sim, MemoryDisk disk)
         IPartitionIndex,
         IStoreTimes
 {
-    private readonly MemoryStorageEngine _inner = new(sim.Level.StorageLimits, disk);
+    private readonly MemoryStorageEngine _inner = new(SimHost.StorageLimits, disk);
     private bool _crashed;
 
     public event Action? Crashed;

@@ -38,7 +38,7 @@ internal sealed class SimNode
                 Random = new Random(sim.Random.Next()),
                 Meters = sim.Meters,
                 Loggers = new CheckedLoggers(),
-                Settings = sim.Level.ApplyTo(sim.Settings),
+                Settings = SimHost.Complete(sim.Settings),
                 History = sim.History,
                 Layouts = sim.Layouts,
             }

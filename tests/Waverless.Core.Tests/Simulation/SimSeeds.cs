@@ -6,7 +6,7 @@ namespace Waverless.Simulation;
 /// <summary>
 /// Runs a simulation with many seeds. By default, only a few seeds run, so that the tests are fast.
 /// A <see cref="DeepRun"/> runs more. WAVERLESS_CHECK_SEED and WAVERLESS_SIM_SEEDS select other
-/// seeds, or repeat a single one. The seed also selects the <see cref="TestLevel"/>.
+/// seeds, or repeat a single one.
 /// </summary>
 internal static class SimSeeds
 {
@@ -27,20 +27,16 @@ internal static class SimSeeds
             new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount },
             seed =>
             {
-                var level = TestLevel.Of(seed);
                 try
                 {
-                    SimLevel.Select(level);
                     run(seed);
                 }
                 catch (Exception failure)
                 {
                     throw new InvalidOperationException(
                         $"""
-                        Seed {seed} failed at level '{level}': {failure.Message}
-                        To repeat it: WAVERLESS_TEST_FULL={FullRun.Level} {TestLevel.Variable}={(
-                            level is "" ? "none" : level
-                        )} \
+                        Seed {seed} failed: {failure.Message}
+                        To repeat it: WAVERLESS_TEST_FULL={FullRun.Level} \
                           {TestSeed.Variable}={seed} {TestSeed.CountVariable}=1 dotnet test \
                           --project tests/Waverless.Core.Tests -- --filter-method '*{test}'
                         """,

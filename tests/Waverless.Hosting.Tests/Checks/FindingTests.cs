@@ -89,18 +89,16 @@ public sealed class FindingTests
     [InlineData("../site-data", "Production", null, false)]
     [InlineData("data", "Development", null, false)]
     [InlineData("data", "Production", "false", false)]
-    [InlineData("data", "Production", null, false, "1.2")]
     public async Task A_data_folder_in_the_watched_content_root_produces_a_warning(
         string data,
         string environment,
         string? reloads,
-        bool warns,
-        string level = "1.3"
+        bool warns
     )
     {
         using var folder = new TempFolder();
         await using var node = await TestNode.StartAsync(
-            w => w.UseDefaults(level).Configure(options => options.DataFolder = data),
+            w => w.Configure(options => options.DataFolder = data),
             host =>
             {
                 host.Environment.ContentRootPath = Path.Combine(folder.Path, "site");

@@ -165,29 +165,27 @@ public sealed class UnreadableStateTests : IDisposable
     }
 
     [FullRunFact]
-    [ExpectsLog(LogId.StartedWithout, LogId.NoApps)]
-    public async Task A_host_starts_without_an_inaccessible_apps_folder_and_reports_it()
+    public async Task An_inaccessible_apps_folder_stops_the_start()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Links need a privilege.");
         Directory.CreateSymbolicLink(_folder["loop"], "loop");
-        await using var node = await StartAsync(_folder["loop/apps"]);
+        var refusal = await Assert.ThrowsAsync<AppRejectedException>(() =>
+            StartAsync(_folder["loop/apps"])
+        );
 
-        Assert.Equal(HostWork.StartupRead, Assert.Single(node.Node.Health.Failing).Kind);
-        Assert.True(node.Services.GetRequiredService<AppStartup>().HasFailedToLoad("fn2"));
+        Assert.Contains("cannot be read", refusal.Message, StringComparison.Ordinal);
     }
 
     [FullRunFact]
-    [ExpectsLog(LogId.StartedWithout)]
-    public async Task A_host_starts_with_an_unreadable_removal_and_keeps_its_file()
+    public async Task An_unreadable_removal_stops_the_start_and_keeps_its_file()
     {
         TestPackages.WriteHello(_folder["own/fn2"], "1");
         NodeFolders.RemovalsOf(_folder["data"]).Save("fn2", new(RemovalPhase.Deleted, 7));
         var file = Directory.GetFiles(_folder["data"], "*", SearchOption.AllDirectories).Single();
         File.WriteAllText(file, "{");
-        await using var node = await StartAsync(_folder["own"]);
+        var refusal = await Assert.ThrowsAsync<StorageException>(() => StartAsync(_folder["own"]));
 
-        Assert.True(node.Node.Catalog.Current.Apps.ContainsKey("fn2"));
-        Assert.Equal(HostWork.StartupRead, Assert.Single(node.Node.Health.Failing).Kind);
+        Assert.Contains(file, refusal.Message, StringComparison.Ordinal);
         Assert.Equal("{", File.ReadAllText(file));
     }
 

@@ -105,7 +105,6 @@ public sealed class BusyQueueTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task A_termination_reaches_a_running_step_ahead_of_its_tenants_backlog()
     {
         var (started, release) = (0, new TaskCompletionSource());

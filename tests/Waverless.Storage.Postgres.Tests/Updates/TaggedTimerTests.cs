@@ -20,7 +20,7 @@ public sealed class TaggedTimerTests
             Function = "tick",
             When = FunctionTimer.Once(due),
             NextMs = due.ToUnixTimeMilliseconds(),
-            Context = new() { PrefersTags = true, Baggage = new([(BaggageTag.Caller, "ann")]) },
+            Context = new() { Baggage = new([(BaggageTag.Caller, "ann")]) },
         };
         commit.Put(TimerKeys.TimerOf("t", null), timer.Encode(), KeyArea.System);
         await using (var first = await StartAsync())

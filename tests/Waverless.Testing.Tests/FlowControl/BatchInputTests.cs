@@ -48,18 +48,6 @@ public sealed class BatchInputTests
         Assert.Equal(2, _seen.Distinct().Count());
     }
 
-    [Fact]
-    public async Task Without_the_defaults_a_function_that_takes_one_event_is_called_for_each()
-    {
-        await RunAsync(
-            (int id) => _seen.Add($"{id}"),
-            new KvBatch().Set("k_1", "a"u8).Set("k_2", "b"u8),
-            hasDefaults: false
-        );
-
-        Assert.Equal(["1", "2"], _seen);
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -72,23 +60,6 @@ public sealed class BatchInputTests
         );
 
         Assert.Equal(["run"], _seen);
-    }
-
-    [Fact]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task Without_the_defaults_a_function_that_reads_no_input_is_reported()
-    {
-        await RunAsync(
-            (FunctionContext _) => _seen.Add("run"),
-            new KvBatch().Set("k_1", "a"u8).Set("k_2", "b"u8),
-            hasDefaults: false
-        );
-
-        Assert.Equal(["run"], _seen);
-        Assert.Contains(
-            NodeLog.Current.Recent,
-            line => line.Contains("none of its events", StringComparison.Ordinal)
-        );
     }
 
     [Fact]
@@ -126,16 +97,11 @@ public sealed class BatchInputTests
         Assert.Equal(["True k_1 k_1", "True k_2 k_2", "True"], _seen);
     }
 
-    private static async Task RunAsync(
-        Delegate code,
-        KvBatch events,
-        bool hasMiddleware = false,
-        bool hasDefaults = true
-    )
+    private static async Task RunAsync(Delegate code, KvBatch events, bool hasMiddleware = false)
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
         {
-            (hasDefaults ? waverless.UseDefaults("1.2") : waverless).AddFunction(
+            waverless.AddFunction(
                 "shop/f",
                 code,
                 f =>

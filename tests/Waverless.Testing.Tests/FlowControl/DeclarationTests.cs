@@ -7,41 +7,27 @@ namespace Waverless.Testing.Flow;
 /// <summary>Attributes of delegates in a running host.</summary>
 public sealed class DeclarationTests
 {
-    [Theory]
-    [InlineData("1.2", 3)]
-    [InlineData(null, 0)]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task A_timer_on_a_lambda_fires_only_with_the_new_defaults(
-        string? defaults,
-        int expected
-    )
+    [Fact]
+    public async Task A_timer_on_a_lambda_fires()
     {
         var runs = 0;
         await using var host = await WaverlessTestHost.StartAsync(w =>
             w.AddFunction("a/tick", [Timer("1h")] () => ++runs)
-                .Configure(options => options.Defaults = defaults)
         );
 
         await host.AdvanceAsync(TimeSpan.FromMinutes(190));
 
-        Assert.Equal(expected, runs);
+        Assert.Equal(3, runs);
     }
 
     [Fact]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task An_invalid_attribute_stops_only_a_host_that_applies_it()
+    public async Task An_invalid_attribute_stops_the_start()
     {
-        await using var released = await StartAsync(null);
-
-        var refusal = await Assert.ThrowsAsync<ArgumentException>(() => StartAsync("1.2"));
+        var refusal = await Assert.ThrowsAsync<ArgumentException>(() =>
+            WaverlessTestHost.StartAsync(w => w.AddFunction("a/f", [Function("g")] () => 1))
+        );
 
         Assert.Contains("'a/f' cannot be added. [Function] names it 'g'", refusal.Message);
-
-        static Task<WaverlessTestHost> StartAsync(string? defaults) =>
-            WaverlessTestHost.StartAsync(w =>
-                w.AddFunction("a/f", [Function("g")] () => 1)
-                    .Configure(options => options.Defaults = defaults)
-            );
     }
 
     [Theory]

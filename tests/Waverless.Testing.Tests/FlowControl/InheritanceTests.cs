@@ -39,7 +39,7 @@ public sealed class InheritanceTests
 
     private readonly ConcurrentDictionary<string, string> _seen = new();
 
-    [Theory, ExpectsLog(LogId.TrapMet)]
+    [Theory]
     [InlineData(CommitMode.Atomic, false)]
     [InlineData(CommitMode.Immediate, true)]
     public async Task Everything_that_an_event_starts_inherits_unless_it_names_its_own(
@@ -268,7 +268,7 @@ public sealed class InheritanceTests
         }
     }
 
-    [Fact, ExpectsLog(LogId.TrapMet)]
+    [Fact]
     public async Task A_declared_quota_refuses_host_code_but_not_the_services_of_an_event_without_a_key()
     {
         await using var host = await StartAsync(waverless =>

@@ -200,24 +200,17 @@ public sealed class LifecycleTests
         );
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task The_new_defaults_refuse_a_workflow_as_a_job(bool isStrict)
+    [Fact]
+    public async Task A_workflow_is_refused_as_a_job()
     {
         await using var host = await WaverlessTestHost.StartAsync(w =>
-            (isStrict ? w.UseDefaults("1.2") : w).AddWorkflow(
-                "a/flow",
-                (WorkflowContext flow, string _) => flow.Sleep(FromDays(1))
-            )
+            w.AddWorkflow("a/flow", (WorkflowContext flow, string _) => flow.Sleep(FromDays(1)))
         );
         var jobs = host.Services.GetRequiredService<IJobs>();
 
-        var failure = await Record.ExceptionAsync(() =>
+        await Assert.ThrowsAsync<ArgumentException>(() =>
             jobs.EnqueueTextAsync("a/flow", "").AsTask()
         );
-
-        Assert.Equal(isStrict ? typeof(ArgumentException) : null, failure?.GetType());
     }
 
     [Theory]

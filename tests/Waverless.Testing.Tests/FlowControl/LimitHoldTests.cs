@@ -38,28 +38,21 @@ public sealed class LimitHoldTests
         Assert.Equal(["a2"], _runs);
     }
 
-    [Theory]
-    [InlineData(true, "a1 b1 c1")]
-    [InlineData(false, "a1")]
-    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.CircuitOpened, LogId.TrapMet)]
-    public async Task An_outage_of_days_loses_nothing_and_a_resume_probes_at_once(
-        bool isLatest,
-        string texts
-    )
+    [Fact]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.CircuitOpened)]
+    public async Task An_outage_of_days_loses_nothing_and_a_resume_probes_at_once()
     {
+        string[] texts = ["a1", "b1", "c1"];
         _failure = _ => new IOException();
-        await using var host = await StartAsync(
-            limit => limit.CircuitBreaker(3, 2 * Hour),
-            isLatest
-        );
-        await SendAsync(host, texts.Split(' '));
+        await using var host = await StartAsync(limit => limit.CircuitBreaker(3, 2 * Hour));
+        await SendAsync(host, texts);
         await host.AdvanceAsync(50 * Hour);
 
         _failure = _ => null;
         await host.Flow.ResumeLimitAsync("api");
         await host.RunUntilIdleAsync();
 
-        Assert.Equal(texts.Split(' '), _runs.Order());
+        Assert.Equal(texts, _runs.Order());
     }
 
     [Theory]
@@ -84,14 +77,12 @@ public sealed class LimitHoldTests
     }
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(true, true)]
-    public async Task An_operator_ends_each_requested_delay(bool isLatest, bool isLongRate)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_operator_ends_each_requested_delay(bool isLongRate)
     {
-        await using var host = await StartAsync(
-            limit => _ = isLongRate ? limit.Rate(100, Hour) : limit.Concurrency(2),
-            isLatest
+        await using var host = await StartAsync(limit =>
+            _ = isLongRate ? limit.Rate(100, Hour) : limit.Concurrency(2)
         );
         for (var round = 0; round < 2; round++)
         {
@@ -104,7 +95,7 @@ public sealed class LimitHoldTests
 
             await host.Flow.ResetLimitAsync("api");
             await host.AdvanceAsync(Hour / 60);
-            Assert.Equal(isLatest ? 3 : 0, _runs.Count);
+            Assert.Equal(3, _runs.Count);
             await host.Flow.ResumeLimitAsync("api");
             await host.AdvanceAsync(Hour / 60);
             Assert.Equal(3, _runs.Count);
@@ -261,10 +252,9 @@ public sealed class LimitHoldTests
         }
     }
 
-    private Task<WaverlessTestHost> StartAsync(Action<LimitBuilder> limit, bool isLatest = true) =>
+    private Task<WaverlessTestHost> StartAsync(Action<LimitBuilder> limit) =>
         WaverlessTestHost.StartAsync(w =>
-            (isLatest ? w.UseDefaults("1.2") : w)
-                .AddLimit("api", limit)
+            w.AddLimit("api", limit)
                 .AddFunction(
                     "app/send",
                     (string text) =>

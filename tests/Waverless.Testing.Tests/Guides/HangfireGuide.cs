@@ -206,7 +206,7 @@ public sealed class HangfireGuide : IAsyncLifetime
 
     [Fact]
     [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
-    public async Task With_the_defaults_a_failing_job_is_retried_ten_times_and_keeps_what_it_has_enqueued()
+    public async Task By_default_a_failing_job_is_retried_ten_times_and_keeps_what_it_has_enqueued()
     {
         var id = await Jobs.EnqueueAsync(ImporterJobs.Fail());
 

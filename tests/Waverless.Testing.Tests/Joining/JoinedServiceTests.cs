@@ -272,23 +272,6 @@ public sealed class JoinedServiceTests
         );
     }
 
-    [Fact, ExpectsLog(Faults.Functions, LogId.TrapMet)]
-    public async Task Without_the_defaults_a_service_commits_at_once()
-    {
-        await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless.AddFunction(
-                "a/run",
-                async ([FromKeyedServices("a")] IKvStore store) =>
-                {
-                    await store.SetTextAsync("key", "kept");
-                    throw new IOException();
-                }
-            )
-        );
-        await Assert.ThrowsAnyAsync<Exception>(() => host.Invoke("a/run"));
-        Assert.Equal("kept", await host.Store("a").GetTextAsync("key"));
-    }
-
     private static async Task RunAsync(WaverlessTestHost host, bool isStep, int count = 1)
     {
         await Task.WhenAll(

@@ -284,13 +284,6 @@ public sealed class UnitOfWorkTests
         await RefusesAsync("TransactionScope", WorkOf(host).InApp("b"));
     }
 
-    [Fact]
-    public async Task A_level_whose_services_do_not_join_is_refused()
-    {
-        await using var host = await WaverlessTestHost.StartAsync(w => w.UseDefaults("1.1"));
-        await RefusesAsync("Waverless:Defaults", WorkOf(host));
-    }
-
     private static IWaverlessUnitOfWork WorkOf(WaverlessTestHost host) =>
         host.Services.GetRequiredService<IWaverlessUnitOfWork>();
 

@@ -104,7 +104,7 @@ public sealed class BuiltMemberTests
 
     private static async Task<T> CopyAsync<T>(T value)
     {
-        await using var host = await WaverlessTestHost.StartAsync(one => one.UseDefaults("1.2"));
+        await using var host = await WaverlessTestHost.StartAsync(_ => { });
         await host.Store("a").SetJsonAsync("key", value);
         return (await host.Store("a").GetJsonAsync<T>("key"))!;
     }

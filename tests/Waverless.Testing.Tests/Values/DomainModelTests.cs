@@ -88,8 +88,7 @@ public sealed class DomainModelTests
     [InlineData("parent")]
     [InlineData("kind")]
     [InlineData("changes")]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task A_lossy_member_is_skipped_alone_or_refused_by_the_defaults(string member)
+    public async Task A_lossy_member_is_refused(string member)
     {
         var folder = new Folder { Size = (1, 2), Kind = member == "kind" ? typeof(int) : null };
         folder.Children.Add(new() { Parent = member == "parent" ? folder : null });
@@ -98,9 +97,7 @@ public sealed class DomainModelTests
             folder.Rename();
         }
 
-        await SendAsync(folder, one => (one.Id, one.Size, one.Children[0].Id), isLossy: true);
-
-        await using var host = await StartAsync<Folder>(isStrict: true);
+        await using var host = await StartAsync<Folder>();
         foreach (var send in TypesOf<Folder>().SelectMany(type => ChannelsOf(host, folder, type)))
         {
             Assert.Contains(
@@ -111,28 +108,9 @@ public sealed class DomainModelTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task Lossy_entities_are_saved_with_one_warning()
+    public async Task Entities_that_lose_nothing_are_accepted()
     {
-        using var log = new TrapLog();
-        await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless.Services.AddSingleton<ILoggerProvider>(log)
-        );
-        var (store, gauge, folder) = (host.Store("a"), new Gauge { Id = "a" }, new Folder());
-        gauge.Annotate();
-        folder.Rename();
-
-        await store.SaveAsync(gauge);
-        await store.SaveAsync(new Purse(1, null, new GadgetForm(), folder));
-
-        Assert.Equal(folder.Id, (await store.GetAsync(Purse.KeyOf(1)))!.Folder!.Id);
-        Assert.Contains("'Note'", Assert.Single(log.Lines));
-    }
-
-    [Fact]
-    public async Task Entities_that_lose_nothing_are_accepted_by_the_defaults()
-    {
-        await using var host = await StartAsync<Gadget>(isStrict: true);
+        await using var host = await StartAsync<Gadget>();
         var store = host.Store("a");
 
         await store.SaveAsync(ProxyOf<Gauge>(one => one.Id = "a"));
@@ -147,38 +125,35 @@ public sealed class DomainModelTests
     [Fact]
     public async Task A_receiver_that_rejects_unknown_members_accepts_a_discriminator()
     {
-        await using var host = await StartAsync<Weighed>(isStrict: true);
+        await using var host = await StartAsync<Weighed>();
 
         Assert.Equal(new(3), await host.Invoke<Weighed>("a/echo", new Parcel(3)));
     }
 
     [Fact]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task An_undeclared_subtype_reaches_a_parameter_of_its_own_type()
     {
-        await using var host = await StartAsync<Pallet>(isStrict: false);
+        await using var host = await StartAsync<Pallet>();
 
         Assert.Equal(new(3, 2), await host.Invoke<Pallet>("a/echo", new Pallet(3, 2)));
     }
 
-    [Theory]
-    [InlineData(null, "a_b")]
-    [InlineData(true, "--a-5Fb")]
-    public async Task An_option_keeps_the_parts_of_a_key_escaped(bool? isKept, string expected)
+    [Fact]
+    public async Task A_trigger_receives_the_parts_of_a_key_unescaped()
     {
         var seen = new List<string>();
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless
-                .AddFunction("a/changed", (string id) => seen.Add(id), f => f.OnSet("gauge_{id}"))
-                .Services.Configure<WaverlessOptions>(options =>
-                    options.Compatibility.KeepKeyPartsEscaped = isKept
-                )
+            waverless.AddFunction(
+                "a/changed",
+                (string id) => seen.Add(id),
+                f => f.OnSet("gauge_{id}")
+            )
         );
 
         await host.Store("a").SaveAsync(new Gauge { Id = "a_b" });
         await host.RunUntilIdleAsync();
 
-        Assert.Equal([expected], seen);
+        Assert.Equal(["a_b"], seen);
     }
 
     private static T ProxyOf<T>(Action<T> fill)
@@ -202,9 +177,9 @@ public sealed class DomainModelTests
             (JsonTypeInfo<T>)ModelJson.Default.GetTypeInfo(typeof(T))!,
         ];
 
-    private static async Task<WaverlessTestHost> StartAsync<T>(bool isStrict) =>
+    private static async Task<WaverlessTestHost> StartAsync<T>() =>
         await WaverlessTestHost.StartAsync(waverless =>
-            (isStrict ? waverless.UseDefaults("1.2") : waverless)
+            waverless
                 .AddFunction("a/echo", (T value) => value, f => f.Rpc().OnMessage())
                 .AddWorkflow(
                     "a/flow",
@@ -219,18 +194,15 @@ public sealed class DomainModelTests
         return (await host.Store("a").GetJsonAsync("key", type))!;
     }
 
-    private static async Task SendAsync<T>(T value, Func<T, object> show, bool isLossy = false)
+    private static async Task SendAsync<T>(T value, Func<T, object> show)
     {
-        await using var host = await StartAsync<T>(isStrict: !isLossy);
+        await using var host = await StartAsync<T>();
         foreach (var type in TypesOf<T>())
         {
-            if (!isLossy)
-            {
-                Assert.Equal(
-                    show(JsonSerializer.Deserialize(Plain(value), type)!),
-                    show(await ReadAsync(Plain(value), type))
-                );
-            }
+            Assert.Equal(
+                show(JsonSerializer.Deserialize(Plain(value), type)!),
+                show(await ReadAsync(Plain(value), type))
+            );
 
             foreach (var send in ChannelsOf(host, value, type))
             {
@@ -282,18 +254,5 @@ public sealed class DomainModelTests
                 return (await workflows.WaitAsync("a/flow", id))!.Result!.Value.ReadJson(type);
             },
         ];
-    }
-
-    private sealed class TrapLog : TextLog
-    {
-        public List<string> Lines { get; } = [];
-
-        protected override void Hear(LogLevel level, int id, string text, Exception? exception)
-        {
-            if (id == LogId.TrapMet)
-            {
-                Lines.Add(text);
-            }
-        }
     }
 }

@@ -18,7 +18,7 @@ public sealed class GetOnlyMemberTests : IAsyncLifetime
     private IKvStore Store => _host.Store("a");
 
     public async ValueTask InitializeAsync() =>
-        _host = await WaverlessTestHost.StartAsync(waverless => waverless.UseDefaults("1.3"));
+        _host = await WaverlessTestHost.StartAsync(_ => { });
 
     public ValueTask DisposeAsync() => _host.DisposeAsync();
 

@@ -11,8 +11,7 @@ using static Waverless.Testing.Workflows.PayloadRuleTests;
 
 namespace Waverless.Testing.Values;
 
-/// <summary>A host without settings refuses corruption, and accepts omissions that can be intended.</summary>
-[ExpectsLog(LogId.TrapMet)]
+/// <summary>A write is refused if its JSON would be read as another value.</summary>
 public sealed class LossTests
 {
     private static readonly Dictionary<string, Func<IKvStore, Task>> Omissions = new()
@@ -62,36 +61,26 @@ public sealed class LossTests
             ),
     };
 
-    [Theory]
-    [InlineData(null)]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_option_selects_the_losses_that_are_refused(bool? refuses)
+    [Fact]
+    public async Task Omissions_and_corruptions_are_refused()
     {
-        await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless.Services.Configure<WaverlessOptions>(options =>
-                options.Compatibility.RefuseLossyValues = refuses
-            )
+        await using var host = await WaverlessTestHost.StartAsync(_ => { });
+
+        await Assert.AllAsync(
+            Omissions.Concat(Corruptions),
+            one => Assert.ThrowsAsync<NotSupportedException>(() => one.Value(host.Store("a")))
         );
-
-        await Assert.AllAsync(Omissions, one => CheckAsync(one.Value, refuses == true));
-        await Assert.AllAsync(Corruptions, one => CheckAsync(one.Value, refuses != false));
-
-        Task CheckAsync(Func<IKvStore, Task> write, bool isRefused) =>
-            isRefused
-                ? Assert.ThrowsAsync<NotSupportedException>(() => write(host.Store("a")))
-                : write(host.Store("a"));
     }
 
     [Fact]
-    public async Task A_workflow_refuses_only_the_batch_with_corruption()
+    public async Task A_workflow_refuses_a_batch_with_a_loss()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless.AddWorkflow(
                 "a/flow",
                 (WorkflowContext flow, int _) =>
                 {
-                    flow.Write(new KvBatch().SetJson<Status>("key", new Cancelled()));
+                    flow.Write(new KvBatch().SetJson("key", new Status()));
                     var batch = new KvBatch().SetJson("key", new Hashed("a"));
                     return Task.FromResult(
                         Record.Exception(() => flow.Write(batch)) is NotSupportedException

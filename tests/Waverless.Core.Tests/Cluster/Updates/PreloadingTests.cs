@@ -147,20 +147,17 @@ public sealed class PreloadingTests
             Assert.Equal([newest.Id], Partition.Followers.Keys);
         });
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void With_gradual_updates_a_host_is_ready_after_its_load(bool isGradual) =>
+    [Fact]
+    public void A_host_is_ready_after_its_load() =>
         _hosts.Run(async () =>
         {
-            _hosts.Sim.Level = SimLevel.With(set => set.GradualUpdates = isGradual);
             var old = await StartUsedAsync();
             Assert.False(IsStarting(old));
 
             var next = await _hosts.StartAsync(Shop("2"));
             for (var second = 0; second < 55; second++)
             {
-                Assert.Equal(isGradual, IsStarting(next));
+                Assert.True(IsStarting(next));
                 await _hosts.DelayAsync(1);
             }
 
@@ -186,17 +183,11 @@ public sealed class PreloadingTests
             await AssertExactAsync(old, loads: 1, TimeSpan.FromSeconds(8));
         });
 
-    [DeepRunTheory]
-    [InlineData(true, 8)]
-    [InlineData(false, 24)]
-    public void A_new_version_gets_the_share_of_its_hosts_and_no_partition_returns(
-        bool isGradual,
-        int first
-    ) =>
+    [DeepRunFact]
+    public void A_new_version_gets_the_share_of_its_hosts_and_no_partition_returns() =>
         _hosts.Run(async () =>
         {
             const int Count = 24;
-            _hosts.Sim.Level = SimLevel.With(set => set.GradualUpdates = isGradual);
             var old = new List<ClusterSimNode>();
             while (old.Count < 3)
             {
@@ -210,7 +201,7 @@ public sealed class PreloadingTests
                 var next = await _hosts.StartAsync(Shop("2", Count));
                 await SettleAsync();
                 Assert.True(
-                    leaving != old[0] || updated.Count == first,
+                    leaving != old[0] || updated.Count == Count / 3,
                     $"{updated.Count} have moved"
                 );
                 Assert.Contains(0, updated);

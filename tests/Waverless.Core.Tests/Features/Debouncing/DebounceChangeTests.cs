@@ -151,18 +151,15 @@ public sealed class DebounceChangeTests
     }
 
     [Theory]
-    [InlineData(0, true)]
-    [InlineData(60, true)]
-    [InlineData(0, false)]
-    public void A_full_backlog_accepts_only_messages_that_are_merged(int quiet, bool merges) =>
+    [InlineData(0)]
+    [InlineData(60)]
+    public void A_full_backlog_accepts_only_messages_that_are_merged(int quiet) =>
         _sim.Run(async () =>
         {
             _sim.Settings = new() { Deferred = new() { MessagesMax = 1 } };
-            _sim.Level = SimLevel.With(set => set.MergeAtQuota = merges);
             await BootAsync("f", f => f.OnMessage().BacklogPerKey(1));
             Assert.True(await SendAsync("f", "a", After(quiet) with { FairnessKey = "x" }));
-            Assert.Equal(
-                merges,
+            Assert.True(
                 await SendAsync(
                     "f",
                     "b",
@@ -176,7 +173,7 @@ public sealed class DebounceChangeTests
             Assert.False(
                 await SendAsync("f", "c", After(quiet, "other") with { FairnessKey = "x" })
             );
-            await ExpectAsync(merges ? "b" : "a");
+            await ExpectAsync("b");
         });
 
     [Theory]

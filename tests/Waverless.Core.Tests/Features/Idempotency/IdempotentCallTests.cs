@@ -216,30 +216,6 @@ public sealed class IdempotentCallTests
     }
 
     [Fact]
-    public void A_duplicate_fails_without_running_if_the_response_was_too_large_to_store()
-    {
-        _sim.Level = SimLevel.With(set => set.KeepLargeResults = false);
-        AddApp();
-
-        _sim.Run(async () =>
-        {
-            var node = await _sim.BootAsync();
-            var kept = $"{IdempotencyLimits.ResponseBytesMax}";
-            var cut = $"{IdempotencyLimits.ResponseBytesMax + 1}";
-            await CallAsync(node, "app/sized", kept, "kept");
-            var keptAgain = await CallAsync(node, "app/sized", kept, "kept");
-            var first = await CallAsync(node, "app/sized", cut, "cut");
-            var again = await CallAsync(node, "app/sized", cut, "cut");
-
-            Assert.Equal(IdempotencyLimits.ResponseBytesMax, keptAgain.Body.Length);
-            Assert.Equal(IdempotencyLimits.ResponseBytesMax + 1, first.Body.Length);
-            Assert.Equal(InvocationStatus.IdempotencyKeyBusy, again.Status);
-            Assert.Contains("has taken effect", again.Error, StringComparison.Ordinal);
-            Assert.Equal(2, _runs);
-        });
-    }
-
-    [Fact]
     public void After_the_retention_the_call_runs_again()
     {
         _sim.Settings = _sim.Settings with { IdempotencyRetention = TimeSpan.FromSeconds(10) };

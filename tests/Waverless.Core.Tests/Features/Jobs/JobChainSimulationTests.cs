@@ -114,9 +114,7 @@ public sealed class JobChainSimulationTests
         );
         foreach (var (previous, next) in ticks.Zip(ticks.Skip(1)))
         {
-            // Before level 1.2, an occurrence is enqueued behind the running job.
-            var began = node.Commits.Behaviors.StrictTimers ? next.CreatedAt : next.StartedAt;
-            Assert.True(previous.EndedAt <= began);
+            Assert.True(previous.EndedAt <= next.CreatedAt);
         }
     }
 }

@@ -169,23 +169,6 @@ public sealed class JobRemovalTests
         });
     }
 
-    [Fact]
-    public void The_lookup_of_an_old_unknown_id_does_not_wait_without_the_new_defaults()
-    {
-        var sim = new Sim { Level = new("") };
-        sim.App("app").Function("work", f => f.OnMessage(), _ => Task.CompletedTask);
-        sim.Run(async () =>
-        {
-            var jobs = (await sim.BootAsync()).Node.Jobs;
-            var id = jobs.NewId("app/work");
-            await sim.DelayAsync(11_000);
-            var before = sim.Time.GetUtcNow();
-
-            Assert.Null(await jobs.FindAsync(id));
-            Assert.Equal(before, sim.Time.GetUtcNow());
-        });
-    }
-
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

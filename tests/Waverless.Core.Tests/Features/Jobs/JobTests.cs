@@ -3,6 +3,7 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Simulation;
+using Waverless.Transactions;
 
 namespace Waverless.Jobs;
 
@@ -267,11 +268,10 @@ public sealed class JobTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.EventFailed)]
-    public void Long_texts_are_truncated_and_oversized_results_are_not_stored()
+    [ExpectsLog(Faults.Functions)]
+    public void Long_texts_are_truncated_and_an_oversized_result_fails_the_job()
     {
-        _sim.Level = SimLevel.With(set => set.KeepLargeResults = false);
-        var length = JobLimits.ResultBytesMax;
+        var length = TransactionLimits.LargeResultBytesMax;
         _sim.App("app")
             .Answers(
                 "long",
@@ -303,8 +303,8 @@ public sealed class JobTests
             Assert.Equal(1, running!.Progress);
             Assert.Equal(JobLimits.TextCharsMax, running.ProgressText!.Length);
             Assert.Equal(JobLimits.TextCharsMax, retrying!.Error!.Length);
-            Assert.Equal(JobLimits.ResultBytesMax, kept!.Result!.Value.Body.Length);
-            Assert.Equal(JobState.Succeeded, cut!.State);
+            Assert.Equal(TransactionLimits.LargeResultBytesMax, kept!.Result!.Value.Body.Length);
+            Assert.Equal(JobState.Failed, cut!.State);
             Assert.Null(cut.Result);
         });
     }

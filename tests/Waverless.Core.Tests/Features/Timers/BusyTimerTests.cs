@@ -185,42 +185,9 @@ public sealed class BusyTimerTests
         });
     }
 
-    [Theory]
-    [InlineData(0, 0)]
-    [InlineData(3_500, 1)]
-    public void A_host_without_the_new_defaults_warns_once_of_queued_occurrences(
-        int blockedMs,
-        int warnings
-    )
-    {
-        var log = new TrapLog();
-        using var loggers = new LoggerFactory([log]);
-        _story.Sim.Settings = new();
-        _story.Sim.Level = new("", loggers: loggers);
-        BlockUntil(blockedMs);
-        _story.Sim.Run(async () =>
-        {
-            await (await _story.Sim.BootAsync())
-                .Node.Timers("app")
-                .SetAsync(TimerStory.Every(1_000));
-            await _story.Sim.DelayAsync(3_900);
-        });
-
-        Assert.Equal([1_000, 2_000, 3_000], _story.RanMs);
-        Assert.Equal(warnings, log.Count);
-    }
-
     private void BlockUntil(int ms) =>
         _story.Work = _ =>
             _story.Sim.UntilAsync(() =>
                 _story.Sim.Time.GetUtcNow() >= _story.Began.AddMilliseconds(ms)
             );
-
-    private sealed class TrapLog : TextLog
-    {
-        public int Count { get; private set; }
-
-        protected override void Hear(LogLevel level, int id, string text, Exception? exception) =>
-            Count++;
-    }
 }

@@ -189,7 +189,6 @@ public sealed class TimerRecoveryTests
     public void A_backlog_that_is_half_full_keeps_timers_waiting()
     {
         var story = new TimerStory { Sim = { Settings = new() { BacklogSoftMax = 20 } } };
-        story.Sim.Level = SimLevel.With(set => set.StrictTimers = false);
         var open = new TaskCompletionSource();
         story.Work = _ => open.Task;
         story.Sim.Run(async () =>

@@ -1,4 +1,5 @@
 using System.Text;
+using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Simulation;
 
@@ -7,6 +8,8 @@ namespace Waverless.Kv.Messages;
 /// <summary>Messages to functions, which are committed together with data.</summary>
 public sealed class MessageTests
 {
+    private const int MessagesMax = 1_000;
+
     private readonly Sim _sim = new();
     private readonly List<string> _received = [];
 
@@ -170,7 +173,10 @@ public sealed class MessageTests
     [Fact]
     public void Oversized_or_too_many_messages_are_rejected_with_the_size_or_count()
     {
-        _sim.Level = SimLevel.With(set => set.LongTransactions = false);
+        _sim.Settings = new()
+        {
+            Kv = NodeLimits.OfBuiltInEngines with { MessagesMax = MessagesMax },
+        };
         AddApps();
 
         _sim.Run(async () =>
@@ -182,7 +188,7 @@ public sealed class MessageTests
                 .OrRefusalAsync();
             var small = await store.EnqueueAsync("small", new byte[11]).OrRefusalAsync();
             var many = new KvBatch();
-            for (var i = 0; i <= MessageLimits.MessagesMax; i++)
+            for (var i = 0; i <= MessagesMax; i++)
             {
                 many.Enqueue("pack", "x"u8);
             }
@@ -433,7 +439,7 @@ public sealed class MessageTests
                 f => f.Post().Sends("pack"),
                 async call =>
                 {
-                    for (var i = 0; i <= MessageLimits.MessagesMax; i++)
+                    for (var i = 0; i <= MessagesMax; i++)
                     {
                         await call.CommitAsync(new KvBatch().Enqueue("pack", "x"u8));
                     }

@@ -64,10 +64,9 @@ public sealed class ValueAtEventTests
         });
 
     [Fact]
-    public void A_value_over_16_KiB_is_not_included_in_the_event() =>
+    public void A_large_value_is_included_in_the_event() =>
         _sim.Run(async () =>
         {
-            _sim.Level = SimLevel.With(set => set.CompleteReads = false);
             var node = await _sim.BootAsync();
             var store = node.Store("app");
             foreach (var length in new[] { 16_384, 16_385 })
@@ -78,7 +77,12 @@ public sealed class ValueAtEventTests
 
             await node.DrainedAsync("app");
             Assert.Equal(
-                ["KeyDelete in_1 -", "KeyDelete in_1 16384", "KeySet in_1 -", "KeySet in_1 16384"],
+                [
+                    "KeyDelete in_1 16384",
+                    "KeyDelete in_1 16385",
+                    "KeySet in_1 16384",
+                    "KeySet in_1 16385",
+                ],
                 _seen.Order(StringComparer.Ordinal)
             );
         });

@@ -117,7 +117,7 @@ public sealed class AtomicTests
     public void An_oversized_write_throws_immediately_and_the_other_writes_are_committed()
     {
         var refused = new List<InvocationStatus>();
-        var limits = _sim.Level.StorageLimits.Kv;
+        var limits = SimHost.StorageLimits.Kv;
         _sim.App("app")
             .Function(
                 "write",

@@ -99,7 +99,6 @@ public sealed class WaitGraphTests
     {
         var sim = new Sim(seed);
         sim.Settings = new() { AttemptsMax = 1 };
-        sim.Level = SimLevel.With(set => set.LongTransactions = seed % 4 < 2);
         var (plans, random, started) = (new WaitPlans(sim), new Random(seed), 0);
 
         // With one lock and no calls, another run resolves every cycle.

@@ -58,9 +58,6 @@ internal sealed class ClusterSim : IFaultTarget
     /// <summary>Simulated time after which a test fails.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>The level of the nodes that start from now on.</summary>
-    public SimLevel Level { get; set; } = SimLevel.Current;
-
     public IScheduler Scheduler { get; set; } = new LocalityScheduler();
 
     /// <summary>Whether each node has one processor, for which computing functions wait.</summary>

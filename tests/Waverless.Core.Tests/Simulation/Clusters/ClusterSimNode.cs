@@ -33,7 +33,7 @@ internal sealed class ClusterSimNode
             sim.Violations.Add($"{call.Address} ran on node {id} in a version that was gone");
         var self = sim.File.Single(node => node.Id.Value == id);
         Transport = sim.Network.Join(self.Address, Scheduler);
-        Engine = new MemoryStorageEngine(sim.Level.StorageLimits, disk);
+        Engine = new MemoryStorageEngine(SimHost.StorageLimits, disk);
         var deadlines = new ClusterDeadlines(sim.ScaleOf(id));
         var database = sim.Database?.For(self, deadlines);
         var loggers = new CheckedLoggers();
@@ -51,7 +51,7 @@ internal sealed class ClusterSimNode
 
         _functions = sim.Functions?.Invoke(this);
         var time = new SkewedClock(sim.Loop.Clock, () => sim.SkewOf(id));
-        var contexts = sim.Level.CreateContexts(sim.Tenants);
+        var contexts = SimHost.CreateContexts(sim.Tenants);
         Node = new Node(
             new NodeParts
             {
@@ -59,7 +59,7 @@ internal sealed class ClusterSimNode
                 Engine = database is null ? new DeclaredRecords(Engine) : Engine,
                 Runtimes = _functions is null
                     ? [_runtime]
-                    : [_runtime, _functions.Runtime(time, sim.Level, contexts)],
+                    : [_runtime, _functions.Runtime(time, contexts)],
                 Contexts = contexts,
                 Threads = new SimThreads(Scheduler),
                 History = sim.CreateHistory?.Invoke(),
@@ -70,7 +70,7 @@ internal sealed class ClusterSimNode
                 Meters = Meters,
                 Loggers = loggers,
                 Health = health,
-                Settings = sim.Level.ApplyTo(sim.Settings) with { NodeId = id },
+                Settings = SimHost.Complete(sim.Settings) with { NodeId = id },
                 Layouts = sim.Layouts[id],
                 Schedulers = new SchedulerCatalog([], new Random((int)id), sim.Loop.Clock),
                 Cluster = new ClusterParts
@@ -118,7 +118,7 @@ internal sealed class ClusterSimNode
             Node.StartAsync(
                 (_sim.OwnApps.GetValueOrDefault(Id) ?? [.. _sim.Apps])
                     .Select(_runtime.Version)
-                    .Concat(_functions?.VersionsAt(_sim.Level) ?? []),
+                    .Concat(_functions?.Versions ?? []),
                 CancellationToken.None
             )
         );

@@ -18,30 +18,27 @@ internal sealed class ManagedFunctions(
     Func<string, int> partitionsOf
 )
 {
-    public IEnumerable<AppVersion> VersionsAt(SimLevel level) =>
+    public IEnumerable<AppVersion> Versions =>
         ManagedApps
-            .ToPackages(FunctionsAt(level))
+            .ToPackages(Registered())
             .Select(package => new AppVersion(
                 AppPackage.Create(Change(Spread(package.Manifest))),
                 null
             ));
 
-    public IFunctionRuntime Runtime(TimeProvider time, SimLevel level, ContextRule contexts) =>
+    public IFunctionRuntime Runtime(TimeProvider time, ContextRule contexts) =>
         new ManagedRuntime(
-            FunctionsAt(level),
-            new ServiceCollection()
-                .AddSingleton(level.Behaviors)
-                .AddSingleton(contexts)
-                .BuildServiceProvider(),
+            Registered(),
+            new ServiceCollection().AddSingleton(contexts).BuildServiceProvider(),
             time,
             new CheckedLoggers().CreateLogger<ManagedRuntime>()
         );
 
-    private List<FunctionRegistration> FunctionsAt(SimLevel level)
+    private List<FunctionRegistration> Registered()
     {
         var sources = new AppSources();
         sources.Functions.AddRange(functions);
-        return sources.FunctionsFor(level.Behaviors);
+        return sources.MarkTenantKeys();
     }
 
     private AppManifest Spread(AppManifest app) =>

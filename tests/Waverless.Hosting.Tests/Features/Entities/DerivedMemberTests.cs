@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -8,7 +7,7 @@ using Waverless.Kv;
 
 namespace Waverless.Hosting.Entities;
 
-/// <summary>Get-only members that a constructor computes, at each level of defaults.</summary>
+/// <summary>Get-only members that a constructor computes.</summary>
 public sealed class DerivedMemberTests
 {
     private static readonly Tile Stale = new Tile(1, 2) with { Side = 3 };
@@ -16,166 +15,76 @@ public sealed class DerivedMemberTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public Task The_newest_level_refuses_an_outdated_member_and_names_the_fix() =>
-        RunAsync(
-            "1.3",
-            async store =>
+    public Task An_outdated_member_is_refused_with_the_fix() =>
+        RunAsync(async store =>
+        {
+            Func<Task>[] writes =
+            [
+                async () => _ = await store.SaveAsync(Stale, ct: Ct),
+                async () => _ = await store.SetJsonAsync("k", Stale, TileJson.Default.Tile, ct: Ct),
+                async () => _ = await store.SetJsonAsync("k", new List<Tile> { Stale }, ct: Ct),
+                async () => _ = await store.CommitAsync(new KvBatch().SetJson("k", Stale), Ct),
+                async () => _ = await store.SetJsonAsync<object>("k", Stale, ct: Ct),
+                async () =>
+                    _ = await store.SetJsonAsync(
+                        "k",
+                        new Dictionary<int, object> { [1] = Stale },
+                        ct: Ct
+                    ),
+                async () =>
+                    _ = await store.SetJsonAsync("k", new StructTile(2) with { Side = 3 }, ct: Ct),
+                async () =>
+                    _ = await store.SetJsonAsync(
+                        "k",
+                        new BlankTile(1, 2) with
+                        {
+                            Side = 3,
+                        },
+                        ct: Ct
+                    ),
+                async () =>
+                    _ = await store.SaveAsync(new BlankTile(1, 2) with { Side = 3 }, ct: Ct),
+            ];
+            foreach (var write in writes)
             {
-                Func<Task>[] writes =
-                [
-                    async () => _ = await store.SaveAsync(Stale, ct: Ct),
-                    async () =>
-                        _ = await store.SetJsonAsync("k", Stale, TileJson.Default.Tile, ct: Ct),
-                    async () => _ = await store.SetJsonAsync("k", new List<Tile> { Stale }, ct: Ct),
-                    async () => _ = await store.CommitAsync(new KvBatch().SetJson("k", Stale), Ct),
-                    async () => _ = await store.SetJsonAsync<object>("k", Stale, ct: Ct),
-                    async () =>
-                        _ = await store.SetJsonAsync(
-                            "k",
-                            new Dictionary<int, object> { [1] = Stale },
-                            ct: Ct
-                        ),
-                    async () =>
-                        _ = await store.SetJsonAsync(
-                            "k",
-                            new StructTile(2) with
-                            {
-                                Side = 3,
-                            },
-                            ct: Ct
-                        ),
-                    async () =>
-                        _ = await store.SetJsonAsync(
-                            "k",
-                            new BlankTile(1, 2) with
-                            {
-                                Side = 3,
-                            },
-                            ct: Ct
-                        ),
-                    async () =>
-                        _ = await store.SaveAsync(new BlankTile(1, 2) with { Side = 3 }, ct: Ct),
-                ];
-                foreach (var write in writes)
-                {
-                    var refusal = await Assert.ThrowsAsync<NotSupportedException>(write);
-                    Assert.Contains("Tile.Area'", refusal.Message);
-                    Assert.Contains("'=>'", refusal.Message);
-                }
-
-                Assert.Null(await store.GetAsync(Tile.KeyOf(1), Ct));
+                var refusal = await Assert.ThrowsAsync<NotSupportedException>(write);
+                Assert.Contains("Tile.Area'", refusal.Message);
+                Assert.Contains("'=>'", refusal.Message);
             }
-        );
+
+            Assert.Null(await store.GetAsync(Tile.KeyOf(1), Ct));
+        });
 
     [Fact]
-    public Task The_newest_level_keeps_current_members_and_declared_state() =>
-        RunAsync(
-            "1.3",
-            async store =>
-            {
-                var (tile, route) = (
-                    new Tile(1, 3),
-                    new Route("a/b") { Stops = { "inn" }, Days = { 2 } }
-                );
-                _ = await store.SaveAsync(tile, ct: Ct);
-                _ = await store.SetJsonAsync("k", route, ct: Ct);
-                _ = await store.SetJsonAsync<object>("o", tile, ct: Ct);
-                _ = await store.SetJsonAsync("t", new Ticket(7, "open"), ct: Ct);
-
-                Assert.Equal(7, (await store.GetJsonAsync<Ticket>("t", Ct))!.Number);
-                Assert.Equal(tile, await store.GetJsonAsync<Tile>("o", Ct));
-                Assert.Equal(tile, await store.GetAsync(Tile.KeyOf(1), Ct));
-                Assert.Equivalent(route, await store.GetJsonAsync<Route>("k", Ct));
-            }
-        );
-
-    [Theory]
-    [InlineData("")]
-    [InlineData("1.1")]
-    [InlineData("1.2")]
-    public Task Other_levels_keep_the_stored_value(string level) =>
-        RunAsync(level, store => AssertAreaAsync(store, 4));
-
-    [Theory]
-    [InlineData("1.1", false)]
-    [InlineData("1.2", true)]
-    public Task A_hidden_loss_is_refused_only_by_the_releases_that_detect_it(
-        string level,
-        bool isRefused
-    ) =>
-        RunAsync(
-            level,
-            async store =>
-            {
-                var failure = await Record.ExceptionAsync(async () =>
-                    _ = await store.SetJsonAsync("k", new Login { Pin = 7 }, ct: Ct)
-                );
-
-                Assert.Equal(isRefused ? typeof(NotSupportedException) : null, failure?.GetType());
-            }
-        );
-
-    [FullRunFact]
-    public async Task The_first_level_works_in_a_process_of_its_own()
-    {
-        const string Method = nameof(The_first_level_computes_the_member_and_excludes_other_levels);
-        var start = new ProcessStartInfo(
-            Environment.ProcessPath!,
-            ["-explicit", "only", "-method", $"*.{Method}"]
-        )
+    public Task Current_members_and_declared_state_are_kept() =>
+        RunAsync(async store =>
         {
-            RedirectStandardOutput = true,
-        };
-        using var run = Process.Start(start)!;
-        var output = await run.StandardOutput.ReadToEndAsync(Ct);
-        await run.WaitForExitAsync(Ct);
-
-        Assert.True(run.ExitCode == 0, output);
-        Assert.Contains("Total: 1,", output);
-    }
-
-    [Fact(Explicit = true)]
-    public async Task The_first_level_computes_the_member_and_excludes_other_levels()
-    {
-        foreach (
-            var (level, area, other) in new[]
-            {
-                ("1.2", 4, "1.0"),
-                ("1.0", 9, "1.3"),
-                ("", 4, "1.0"),
-            }
-        )
-        {
-            await RunAsync(
-                level,
-                async store =>
-                {
-                    var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-                        RunAsync(other, _ => Task.CompletedTask)
-                    );
-                    Assert.Contains("cannot share its process", refusal.Message);
-
-                    await RunAsync(level, second => AssertAreaAsync(second, area));
-                    await AssertAreaAsync(store, area);
-                }
+            var (tile, route) = (
+                new Tile(1, 3),
+                new Route("a/b") { Stops = { "inn" }, Days = { 2 } }
             );
-        }
-    }
+            _ = await store.SaveAsync(tile, ct: Ct);
+            _ = await store.SetJsonAsync("k", route, ct: Ct);
+            _ = await store.SetJsonAsync<object>("o", tile, ct: Ct);
+            _ = await store.SetJsonAsync("t", new Ticket(7, "open"), ct: Ct);
 
-    private static async Task AssertAreaAsync(IKvStore store, int area)
-    {
-        _ = await store.SaveAsync(Stale, ct: Ct);
-        _ = await store.CommitAsync(new KvBatch().SetJson("k", Stale), Ct);
+            Assert.Equal(7, (await store.GetJsonAsync<Ticket>("t", Ct))!.Number);
+            Assert.Equal(tile, await store.GetJsonAsync<Tile>("o", Ct));
+            Assert.Equal(tile, await store.GetAsync(Tile.KeyOf(1), Ct));
+            Assert.Equivalent(route, await store.GetJsonAsync<Route>("k", Ct));
+        });
 
-        Assert.Equal(area, (await store.GetAsync(Tile.KeyOf(1), Ct))!.Area);
-        Assert.Equal(area, (await store.GetJsonAsync<Tile>("k", Ct))!.Area);
-    }
-
-    private static async Task RunAsync(string level, Func<IKvStore, Task> test)
-    {
-        var builder = Host.CreateEmptyApplicationBuilder(
-            new() { Args = [$"Waverless:Defaults={level}"] }
+    [Fact]
+    public Task A_hidden_loss_is_refused() =>
+        RunAsync(store =>
+            Assert.ThrowsAsync<NotSupportedException>(async () =>
+                _ = await store.SetJsonAsync("k", new Login { Pin = 7 }, ct: Ct)
+            )
         );
+
+    private static async Task RunAsync(Func<IKvStore, Task> test)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddWaverless(waverless => waverless.UseMemory());
         using var host = builder.Build();
         await host.StartAsync(Ct);

@@ -198,7 +198,7 @@ public sealed class InheritedKeyTests : IDisposable
                                 }
                             )
                 ),
-            TestNode.Settings(("DataFolder", _folder["data"]), ("Defaults", "1.2"))
+            TestNode.Settings(("DataFolder", _folder["data"]))
         );
         await Eventually.HoldsAsync(() => !node.Node.Layouts.Changes.Any());
         return node;

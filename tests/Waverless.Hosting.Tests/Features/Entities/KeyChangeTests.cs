@@ -147,7 +147,7 @@ public sealed class KeyChangeTests : IDisposable
             Assert.Null(await FindErrorAsync(before, first, "globex"));
         }
 
-        await using var node = await StartAsync(key, isStrict: true);
+        await using var node = await StartAsync(key);
         Assert.Contains("for another key", await FindErrorAsync(node, second, key));
 
         static async Task<string?> FindErrorAsync(TestNode node, string kind, string? key)
@@ -219,7 +219,7 @@ public sealed class KeyChangeTests : IDisposable
         await context.SetTextAsync(key, await context.GetTextAsync(key) + hit.Text);
     }
 
-    private async Task<TestNode> StartAsync(string? key, bool isStrict = false)
+    private async Task<TestNode> StartAsync(string? key)
     {
         const string Pattern = "d_{tenant}_{user}";
         var node = await TestNode.StartAsync(
@@ -250,10 +250,7 @@ public sealed class KeyChangeTests : IDisposable
                         },
                         f => f.OnNew($"w{Pattern}").Writes(Pattern)
                     ),
-            TestNode.Settings(
-                ("DataFolder", _folder["data"]),
-                ("Compatibility:StrictJobs", $"{isStrict}")
-            )
+            TestNode.Settings(("DataFolder", _folder["data"]))
         );
         await Eventually.HoldsAsync(() => !node.Node.Layouts.Changes.Any());
         return node;

@@ -24,7 +24,6 @@ public sealed class LeftoverTimerTests : IDisposable
     private readonly TaskCompletionSource<string?> _refusal = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
-    private string? _defaults = "1.2";
 
     public void Dispose() => _folder.Dispose();
 
@@ -48,20 +47,6 @@ public sealed class LeftoverTimerTests : IDisposable
         await node.Node.Timers("e").DeleteAsync("t", partition);
         await node.Node.Timers("e").SetAsync(Daily);
         await RepairedAsync(node);
-    }
-
-    [FullRunFact]
-    [ExpectsLog(LogId.TimersWithoutKey)]
-    public async Task A_timer_whose_function_needs_a_key_is_reported_with_earlier_defaults()
-    {
-        _defaults = null;
-        await using (var before = await StartAsync(_ => { }))
-        {
-            await before.Node.Timers("e").SetAsync(Daily);
-        }
-
-        await using var node = await StartAsync(f => f.PartitionBy("shop"));
-        await ReportedAsync(node, "lacks the partition key");
     }
 
     [FullRunTheory]
@@ -131,7 +116,7 @@ public sealed class LeftoverTimerTests : IDisposable
                         },
                         declare
                     ),
-            TestNode.Settings(("DataFolder", _folder["data"]), ("Defaults", _defaults))
+            TestNode.Settings(("DataFolder", _folder["data"]))
         );
         await Eventually.HoldsAsync(() => !node.Node.Layouts.Changes.Any());
         return node;

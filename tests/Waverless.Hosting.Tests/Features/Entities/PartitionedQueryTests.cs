@@ -11,7 +11,6 @@ public sealed class PartitionedQueryTests
     [FullRunTheory]
     [InlineData(1, 2_500, CommitMode.Atomic)]
     [InlineData(2, 60, CommitMode.Immediate)]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task Queries_in_host_code_and_functions_match_linq(
         int seed,
         int count,
@@ -137,7 +136,6 @@ public sealed class PartitionedQueryTests
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 2)]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task A_query_conflicts_only_with_writes_of_its_own_key(bool isOwn, int expected)
     {
         await using var desk = await Desk.StartAsync();

@@ -12,49 +12,34 @@ namespace Waverless.Hosting.Search;
 
 public sealed class WorkTagTests
 {
-    [Theory]
-    [InlineData("1.1")]
-    [InlineData("1.3")]
-    public async Task Work_has_the_tags_of_its_options_or_else_of_its_sender(string level)
+    [Fact]
+    public async Task Work_has_the_tags_of_its_options_or_else_of_its_sender()
     {
         var later = new WorkflowOptions { Tags = ["own"], Delay = TimeSpan.FromDays(1) };
-        await using var node = await StartAsync(
-            level,
-            app =>
-                app.AddWorkflow<int>(
-                        "desk/flow",
-                        (flow, depth) =>
-                            flow.Id == "id" ? flow.WaitForEvent("go")
-                            : depth == 0 ? Task.CompletedTask
-                            : flow.Call("flow", depth - 1)
-                    )
-                    .AddFunction(
-                        "desk/next",
-                        (FunctionContext _) => Task.CompletedTask,
-                        f => f.OnMessage()
-                    )
-                    .AddFunction(
-                        "desk/job",
-                        async (FunctionContext context) =>
-                        {
-                            await context.StartWorkflowAsync("flow", 1);
-                            await context.StartWorkflowAsync("flow", 0, later);
-                            await context.StartWorkflowAsync(
-                                "flow",
-                                0,
-                                later with
-                                {
-                                    Delay = default,
-                                }
-                            );
-                            await context.EnqueueJobAsync(
-                                "next",
-                                default,
-                                new() { Tags = ["own"] }
-                            );
-                        },
-                        f => f.OnMessage().Sends("flow").Sends("next")
-                    )
+        await using var node = await StartAsync(app =>
+            app.AddWorkflow<int>(
+                    "desk/flow",
+                    (flow, depth) =>
+                        flow.Id == "id" ? flow.WaitForEvent("go")
+                        : depth == 0 ? Task.CompletedTask
+                        : flow.Call("flow", depth - 1)
+                )
+                .AddFunction(
+                    "desk/next",
+                    (FunctionContext _) => Task.CompletedTask,
+                    f => f.OnMessage()
+                )
+                .AddFunction(
+                    "desk/job",
+                    async (FunctionContext context) =>
+                    {
+                        await context.StartWorkflowAsync("flow", 1);
+                        await context.StartWorkflowAsync("flow", 0, later);
+                        await context.StartWorkflowAsync("flow", 0, later with { Delay = default });
+                        await context.EnqueueJobAsync("next", default, new() { Tags = ["own"] });
+                    },
+                    f => f.OnMessage().Sends("flow").Sends("next")
+                )
         );
 
         await node.Flows.StartAsync("desk/flow", 0, later);
@@ -89,25 +74,22 @@ public sealed class WorkTagTests
     }
 
     [Theory]
-    [InlineData("1.1", false)]
-    [InlineData("1.3", false)]
-    [InlineData("1.3", true)]
+    [InlineData(false)]
+    [InlineData(true)]
     [ExpectsLog(Faults.Functions)]
-    public async Task A_job_keeps_the_tags_of_all_its_attempts(string level, bool fails)
+    public async Task A_job_keeps_the_tags_of_all_its_attempts(bool fails)
     {
         var attempts = 0;
-        await using var node = await StartAsync(
-            level,
-            app =>
-                app.AddFunction(
-                    "desk/job",
-                    async (FunctionContext context) =>
-                    {
-                        Assert.True(await context.AddJobTagsAsync($"try:{++attempts}"));
-                        Assert.False(fails || attempts == 1);
-                    },
-                    f => f.OnMessage().Retry(2, TimeSpan.FromMilliseconds(1))
-                )
+        await using var node = await StartAsync(app =>
+            app.AddFunction(
+                "desk/job",
+                async (FunctionContext context) =>
+                {
+                    Assert.True(await context.AddJobTagsAsync($"try:{++attempts}"));
+                    Assert.False(fails || attempts == 1);
+                },
+                f => f.OnMessage().Retry(2, TimeSpan.FromMilliseconds(1))
+            )
         );
 
         var id = await node.Jobs.EnqueueAsync("desk/job", default, new() { Tags = ["first"] });
@@ -125,32 +107,26 @@ public sealed class WorkTagTests
         );
     }
 
-    [Theory]
-    [InlineData("1.1")]
-    [InlineData("1.3")]
-    public async Task Published_values_show_during_a_step_and_survive_replays_and_continuations(
-        string level
-    )
+    [Fact]
+    public async Task Published_values_show_during_a_step_and_survive_replays_and_continuations()
     {
         var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var node = await StartAsync(
-            level,
-            app =>
-                app.AddWorkflow<int>(
-                    "desk/flow",
-                    async (flow, round) =>
+        await using var node = await StartAsync(app =>
+            app.AddWorkflow<int>(
+                "desk/flow",
+                async (flow, round) =>
+                {
+                    flow.AddTags($"round:{round}");
+                    if (round == 0)
                     {
-                        flow.AddTags($"round:{round}");
-                        if (round == 0)
-                        {
-                            flow.SetCustomStatus(new Stage("charging", "4111-1111"));
-                            await flow.Step("charge", ct => release.Task.WaitAsync(ct));
-                            await flow.Sleep(TimeSpan.FromMilliseconds(1));
-                            flow.SetCustomStatus(new Stage("paid", "4111-1111"));
-                            flow.ContinueAsNew(1);
-                        }
+                        flow.SetCustomStatus(new Stage("charging", "4111-1111"));
+                        await flow.Step("charge", ct => release.Task.WaitAsync(ct));
+                        await flow.Sleep(TimeSpan.FromMilliseconds(1));
+                        flow.SetCustomStatus(new Stage("paid", "4111-1111"));
+                        flow.ContinueAsNew(1);
                     }
-                )
+                }
+            )
         );
         var id = await node.Flows.StartAsync(
             "desk/flow",
@@ -193,22 +169,18 @@ public sealed class WorkTagTests
             invalid,
             tags => Assert.Throws<ArgumentException>(() => new JobOptions { Tags = tags })
         );
-        await using var node = await StartAsync(
-            "1.3",
-            app =>
-                app.AddWorkflow<int>(
-                    "desk/flow",
-                    (flow, _) =>
-                    {
-                        Assert.Throws<ArgumentException>(() => flow.AddTags("x"));
-                        Assert.Throws<ArgumentException>(() =>
-                            flow.SetCustomStatus(
-                                new string('x', WorkSearchExtensions.StatusBytesMax)
-                            )
-                        );
-                        return Task.CompletedTask;
-                    }
-                )
+        await using var node = await StartAsync(app =>
+            app.AddWorkflow<int>(
+                "desk/flow",
+                (flow, _) =>
+                {
+                    Assert.Throws<ArgumentException>(() => flow.AddTags("x"));
+                    Assert.Throws<ArgumentException>(() =>
+                        flow.SetCustomStatus(new string('x', WorkSearchExtensions.StatusBytesMax))
+                    );
+                    return Task.CompletedTask;
+                }
+            )
         );
 
         await node.Flows.StartAsync("desk/flow", 0, new WorkflowOptions { Tags = full });
@@ -235,28 +207,24 @@ public sealed class WorkTagTests
         Assert.Equal(7, copy.ReadCustomStatus<int>());
     }
 
-    [Theory]
-    [InlineData("1.1")]
-    [InlineData("1.3")]
-    public async Task A_workflow_does_not_take_the_tags_of_an_event(string level)
+    [Fact]
+    public async Task A_workflow_does_not_take_the_tags_of_an_event()
     {
-        await using var node = await StartAsync(
-            level,
-            app =>
-                app.AddWorkflow<int>(
-                        "desk/flow",
-                        async (flow, _) =>
-                        {
-                            await flow.WaitForEvent("go");
-                            flow.AddTags("own");
-                        }
-                    )
-                    .AddFunction(
-                        "desk/job",
-                        async (FunctionContext context) =>
-                            await context.RaiseWorkflowEventAsync("flow", "id", "go", 0),
-                        f => f.OnMessage().Sends("flow")
-                    )
+        await using var node = await StartAsync(app =>
+            app.AddWorkflow<int>(
+                    "desk/flow",
+                    async (flow, _) =>
+                    {
+                        await flow.WaitForEvent("go");
+                        flow.AddTags("own");
+                    }
+                )
+                .AddFunction(
+                    "desk/job",
+                    async (FunctionContext context) =>
+                        await context.RaiseWorkflowEventAsync("flow", "id", "go", 0),
+                    f => f.OnMessage().Sends("flow")
+                )
         );
         await node.Flows.StartAsync("desk/flow", 0, new WorkflowOptions { Id = "id" });
         await Eventually.HoldsAsync(async () =>
@@ -268,8 +236,8 @@ public sealed class WorkTagTests
         Assert.Equal(["own"], (await node.Flows.WaitAsync("desk/flow", "id"))!.Tags);
     }
 
-    private static Task<TestNode> StartAsync(string level, Action<IWaverlessBuilder> describe) =>
-        TestNode.StartAsync(app => describe(app.UseMemory().UseDefaults(level).AddSearchIndex()));
+    private static Task<TestNode> StartAsync(Action<IWaverlessBuilder> describe) =>
+        TestNode.StartAsync(app => describe(app.UseMemory().AddSearchIndex()));
 
     private sealed record Stage(string Name, [property: Sensitive] string Card);
 }

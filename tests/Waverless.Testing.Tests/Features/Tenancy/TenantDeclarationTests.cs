@@ -15,8 +15,6 @@ public sealed class TenantDeclarationTests
     [InlineData("has no timer")]
     [InlineData("has no tenants")]
     [InlineData("has no partition key")]
-    [InlineData("JoinServices")]
-    [InlineData("defaults of 1.2")]
     [InlineData("ICurrentTenant")]
     [InlineData("already comes from")]
     public Task Contradicting_declarations_stop_the_start(string error) =>
@@ -39,18 +37,16 @@ public sealed class TenantDeclarationTests
                             (Note note) => note,
                             f => f.Rpc().AcrossTenants().PartitionBy("tenant")
                         ),
-                        "JoinServices" => (object)
-                            w.Services.PostConfigure<WaverlessOptions>(options =>
-                                options.Compatibility.JoinServices = false
-                            ),
-                        "defaults of 1.2" => w.Services.PostConfigure<WaverlessOptions>(options =>
-                            options.Defaults = null
-                        ),
-                        "ICurrentTenant" => w
-                            .Services.AddScoped(_ => new Note(null))
-                            .AddWaverless(more =>
-                                more.CarryScoped<Note>("tenant", note => note.Tenant, (_, _) => { })
-                            ),
+                        "ICurrentTenant" => (object)
+                            w
+                                .Services.AddScoped(_ => new Note(null))
+                                .AddWaverless(more =>
+                                    more.CarryScoped<Note>(
+                                        "tenant",
+                                        note => note.Tenant,
+                                        (_, _) => { }
+                                    )
+                                ),
                         _ => w.UseTenants(tenants => tenants.FromHeader("Tenant")),
                     }
                 )

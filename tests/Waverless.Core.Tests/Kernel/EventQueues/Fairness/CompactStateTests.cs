@@ -48,7 +48,7 @@ public sealed class CompactStateTests
     {
         string?[] texts = [null, null, "a", "b"];
         BaggageTag[] tags = [BaggageTag.Caller, BaggageTag.Tenant, BaggageTag.Hops];
-        var (context, model) = (new WorkContext { PrefersTags = true }, new string?[5]);
+        var (context, model) = (new WorkContext(), new string?[5]);
         for (var step = 0; step < 2_000; step++)
         {
             var at = _random.Next(model.Length);

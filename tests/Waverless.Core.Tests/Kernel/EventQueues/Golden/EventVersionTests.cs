@@ -1,9 +1,5 @@
-using Waverless.Apps;
-using Waverless.Compatibility;
-using Waverless.Debouncing;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Timers;
 
 namespace Waverless.Events;
 
@@ -53,12 +49,12 @@ public sealed class EventVersionTests
     };
 
     [Theory]
-    [InlineData("1.1.0", false, 8)]
-    [InlineData("1.2.0", true, 7)]
-    public void Golden_records_are_read_and_written_unchanged(
+    [InlineData("1.1.0", 8, false)]
+    [InlineData("1.2.0", 7, true)]
+    public void Golden_records_are_read_and_those_of_the_current_version_are_written_unchanged(
         string release,
-        bool hasTags,
-        int count
+        int count,
+        bool isCurrent
     )
     {
         var lines = File.ReadAllLines(
@@ -71,7 +67,6 @@ public sealed class EventVersionTests
         foreach (var line in lines.Select(line => line.Split(' ')))
         {
             var expected = Records[line[0]];
-            expected = expected with { Context = expected.Context with { PrefersTags = hasTags } };
             var read = EventRecord.Decode(Convert.FromHexString(line[1]))!;
 
             Assert.Equal(
@@ -83,9 +78,12 @@ public sealed class EventVersionTests
                     Errors = expected.Errors,
                 }
             );
-            Assert.Equal(line[1], Convert.ToHexStringLower(expected.ToBytes()));
-            Assert.Equal(line[1], Convert.ToHexStringLower(read.ToBytes()));
-            Assert.Null(EventRecord.Decode(read.ToBytes().AsSpan(..^1)));
+            Assert.Equal(expected.ToBytes(), read.ToBytes());
+            Assert.Null(EventRecord.Decode(Convert.FromHexString(line[1]).AsSpan(..^1)));
+            if (isCurrent)
+            {
+                Assert.Equal(line[1], Convert.ToHexStringLower(expected.ToBytes()));
+            }
         }
     }
 
@@ -97,49 +95,6 @@ public sealed class EventVersionTests
         Assert.Null(EventRecord.Decode(With(((BaggageTag)901, "later")).ToBytes()));
         Assert.Null(ContextCodec.Decode([21, 0]));
         Assert.NotNull(ContextCodec.Decode([22, 0]));
-    }
-
-    [Theory]
-    [InlineData("flow", 0, 0)]
-    [InlineData("debounced-message", 1, 0)]
-    [InlineData("debounced-key", 1, 0)]
-    [InlineData("tenant", 1, 2)]
-    [InlineData("caller", 2, 2)]
-    public void Work_is_refused_while_a_node_would_misread_it(
-        string name,
-        int eventLevel,
-        int timerLevel
-    )
-    {
-        var (events, timers) = (new Commit(), new Commit());
-        events.AddEvent(
-            EventCondition.Always,
-            default,
-            null,
-            "f"u8,
-            EventState.Ready,
-            0,
-            128,
-            Records[name]
-        );
-        var timer = new TimerRecord
-        {
-            Function = "f",
-            When = FunctionTimer.Every(TimeSpan.FromHours(1)),
-            Context = Records[name].Context,
-        };
-        TimerChange.Set(timers, TimerKeys.TimerOf("t", null), timer, 1);
-        var rules = new Plugins();
-        rules.Add(new TimerWrites(), new DebounceFormat());
-        foreach (var level in Enum.GetValues<FormatLevel>())
-        {
-            var gate = new FormatGate
-            {
-                FindOldest = () => level < FormatGate.Level ? new(level, "") : null,
-            };
-            Assert.Equal((int)level >= eventLevel, gate.Check(events, rules) is null);
-            Assert.Equal((int)level >= timerLevel, gate.Check(timers, rules) is null);
-        }
     }
 
     private static EventRecord With(params (BaggageTag, string)[] values) =>

@@ -169,14 +169,11 @@ public sealed class KeySetTests
         Assert.Equal(1, runs);
     }
 
-    [Theory]
-    [InlineData(true, 3)]
-    [InlineData(false, 6)]
-    public void The_records_of_a_changed_set_are_deleted_after_a_delay(bool deletes, int left) =>
+    [Fact]
+    public void The_records_of_a_changed_set_are_deleted_after_a_delay() =>
         _sim.Run(async () =>
         {
             _sim.Settings = new() { UnusedSetDelay = TimeSpan.FromSeconds(20) };
-            _sim.Level = SimLevel.With(set => set.DeleteUnusedSets = deletes);
             await BootAsync(f => f.OnAllKeys("a", "b"));
             await WriteAsync("a", "b");
             await BootAsync(f => f.OnAllKeys("a", "c"));
@@ -186,7 +183,7 @@ public sealed class KeySetTests
 
             await _sim.Loop.DelayAsync(2);
 
-            Assert.Equal(left, await CountRecordsAsync(_node.Node.Engine));
+            Assert.Equal(3, await CountRecordsAsync(_node.Node.Engine));
         });
 
     [Fact]

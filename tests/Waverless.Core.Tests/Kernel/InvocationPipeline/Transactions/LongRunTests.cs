@@ -5,7 +5,7 @@ using Waverless.Simulation;
 
 namespace Waverless.Transactions;
 
-/// <summary>Long and large runs with the defaults of 1.2.</summary>
+/// <summary>Long and large runs.</summary>
 public sealed class LongRunTests
 {
     private readonly Sim _sim = new();

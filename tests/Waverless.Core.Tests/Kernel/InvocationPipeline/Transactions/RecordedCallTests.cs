@@ -212,9 +212,8 @@ public sealed class RecordedCallTests
 
     [Fact]
     [ExpectsLog(LogId.EventFailed)]
-    public void Failed_calls_and_calls_with_oversized_responses_are_repeated_on_retry()
+    public void Only_failed_calls_are_repeated_on_retry()
     {
-        _sim.Level = SimLevel.With(set => set.KeepLargeResults = false);
         var fails = true;
         _sim.App("app")
             .Answers(
@@ -223,7 +222,7 @@ public sealed class RecordedCallTests
                 call =>
                 {
                     _called.Add(call.Text);
-                    var length = call.Text == "long" ? TransactionLimits.ResultBytesMax + 1 : 1;
+                    var length = call.Text == "long" ? TransactionLimits.SmallResultBytes + 1 : 1;
                     return new(
                         fails
                             ? InvocationResult.Fail(InvocationStatus.Failed, "not yet")
@@ -250,7 +249,7 @@ public sealed class RecordedCallTests
             await node.Store("app").SetTextAsync("in", "x");
             await node.DrainedAsync("app");
 
-            Assert.Equal(["short", "long", "short", "long", "long"], _called);
+            Assert.Equal(["short", "long", "short"], _called);
         });
     }
 

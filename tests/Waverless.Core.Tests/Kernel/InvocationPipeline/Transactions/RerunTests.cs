@@ -218,63 +218,6 @@ public sealed class RerunTests
     }
 
     [Theory]
-    [InlineData(1_000, false)]
-    [InlineData(1_001, true)]
-    public void A_run_reads_a_thousand_keys_at_most(int reads, bool isTooMany)
-    {
-        _sim.Level = SimLevel.With(set => set.LongTransactions = false);
-        _sim.App("app")
-            .Function(
-                "read",
-                f => f.Post().Reads("k_{}").Writes("k_{}"),
-                async call =>
-                {
-                    for (var i = 0; i < reads; i++)
-                    {
-                        await call.GetAsync($"k_{i}");
-                        await call.GetAsync("k_0");
-                    }
-
-                    await call.SetAsync("k_a", "x");
-                }
-            );
-
-        Tell(async node =>
-        {
-            var result = await node.CallAsync("app/read");
-
-            Assert.Equal(isTooMany, result.Status == InvocationStatus.TooManyReads);
-            Assert.Equal(isTooMany, !result.IsCompleted);
-        });
-    }
-
-    [Theory]
-    [InlineData(IsolationMode.Serializable, InvocationStatus.TooManyReads)]
-    [InlineData(IsolationMode.Snapshot, InvocationStatus.Completed)]
-    public void A_run_scans_sixty_four_ranges_at_most(IsolationMode mode, InvocationStatus status)
-    {
-        _sim.Level = SimLevel.With(set => set.LongTransactions = false);
-        _sim.App("app")
-            .Function(
-                "scan",
-                f => f.Post().Reads("{}_{}").Isolation(mode),
-                async call =>
-                {
-                    for (var i = 0; i < 65; i++)
-                    {
-                        await call.ScanAsync($"p{i:00}_");
-                    }
-                }
-            );
-
-        Tell(async node =>
-        {
-            var result = await node.CallAsync("app/scan");
-            Assert.Equal(status, result.Status);
-        });
-    }
-
-    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void The_pages_of_one_scan_count_as_one_range(bool reverse)

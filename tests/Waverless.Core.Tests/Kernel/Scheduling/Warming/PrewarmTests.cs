@@ -131,7 +131,6 @@ public sealed class PrewarmTests
     public void A_call_is_learned_from_one_run_and_kept_across_a_restart()
     {
         // A declared call would not have to be learned.
-        _sim.Level = SimLevel.With(set => set.DeclareCalls = false);
         _sim.App("a")
             .Function(
                 "run",

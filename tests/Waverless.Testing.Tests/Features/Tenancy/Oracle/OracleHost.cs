@@ -164,7 +164,6 @@ internal sealed partial class OracleHost
 
     private void Declare(IWaverlessBuilder waverless, int? partitions)
     {
-        waverless.UseDefaults(TestLevel.Latest);
         if (partitions is { } count)
         {
             waverless

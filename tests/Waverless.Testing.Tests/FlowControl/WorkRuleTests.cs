@@ -9,23 +9,15 @@ using Waverless.Workflows;
 
 namespace Waverless.Testing.Flow;
 
-/// <summary>Workflows, jobs and events with and without <c>Waverless:Defaults</c>.</summary>
-public sealed class EarlierDefaultsTests
+/// <summary>How workflows, jobs and events end, and what they pass on.</summary>
+public sealed class WorkRuleTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     private readonly List<string> _log = [];
 
-    [Theory]
-    [InlineData(null, 5, "step child")]
-    [InlineData(null, 40, "child")]
-    [InlineData("1.2", 5, "")]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task Only_the_new_defaults_terminate_steps_and_children(
-        string? defaults,
-        int seconds,
-        string expected
-    )
+    [Fact]
+    public async Task A_termination_stops_steps_and_children()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, input) =>
@@ -35,15 +27,11 @@ public sealed class EarlierDefaultsTests
                         ? context.Step("work", ct => WorkAsync(context.Services, "child", 9, ct))
                         : Task.WhenAll(
                             context.Call("flow", "child"),
-                            context.Step(
-                                "work",
-                                ct => WorkAsync(context.Services, "step", seconds, ct)
-                            )
+                            context.Step("work", ct => WorkAsync(context.Services, "step", 5, ct))
                         )
                 );
                 return "";
-            },
-            waverless => waverless.Configure(options => options.Defaults = defaults)
+            }
         );
         var id = await flow.Workflows.StartAsync(FlowHost.Function, "");
         await flow.AdvanceAsync(Second);
@@ -52,8 +40,7 @@ public sealed class EarlierDefaultsTests
         await flow.AdvanceAsync(Second);
         Assert.Equal(WorkflowState.Terminated, (await flow.FindAsync(id)).State);
         await flow.AdvanceAsync(Second * 60);
-
-        Assert.Equal(expected, string.Join(' ', _log));
+        Assert.Empty(_log);
     }
 
     [Theory]
@@ -68,18 +55,11 @@ public sealed class EarlierDefaultsTests
         Assert.Equal($"\"{id}\"", await flow.ResultAsync(await flow.BeginAsync("", id)));
     }
 
-    [Theory]
-    [InlineData(null, JobState.Succeeded)]
-    [InlineData("1.2", JobState.Failed)]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task Only_the_new_defaults_fail_a_job_by_its_status(
-        string? defaults,
-        JobState state
-    )
+    [Fact]
+    public async Task An_error_status_fails_a_job()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .Configure(options => options.Defaults = defaults)
                 .AddFunction("app/find", () => FunctionResponse.Problem(404, "no tea"))
                 .AddFunction("app/next", () => _log.Add("next"))
         );
@@ -88,47 +68,17 @@ public sealed class EarlierDefaultsTests
         var id = await jobs.EnqueueTextAsync("app/find", "", new JobOptions { Then = "next" });
         await host.RunUntilIdleAsync();
 
-        Assert.Equal(state, (await jobs.FindAsync(id))!.State);
-        Assert.Equal(state == JobState.Succeeded, _log is ["next"]);
-    }
-
-    [Fact]
-    [ExpectsLog(Faults.Functions, LogId.TrapMet)]
-    public async Task An_event_that_exceeds_a_limit_is_retried()
-    {
-        var runs = 0;
-        await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless.AddFunction(
-                "app/big",
-                () =>
-                    ++runs > 1
-                        ? ""
-                        : throw new InvocationRefusedException(
-                            InvocationStatus.TooLarge,
-                            "Too large."
-                        )
-            )
-        );
-
-        await host.Store("app").EnqueueTextAsync("big", "");
-        await host.AdvanceAsync(Second);
-
-        Assert.Equal(2, runs);
+        Assert.Equal(JobState.Failed, (await jobs.FindAsync(id))!.State);
+        Assert.Empty(_log);
     }
 
     [Theory]
-    [InlineData(null, null, "High Normal Normal")]
-    [InlineData(null, "acme", "High High High")]
-    [InlineData("1.2", null, "High High High")]
-    public async Task A_priority_passes_on_with_a_fairness_key_or_the_new_defaults(
-        string? defaults,
-        string? key,
-        string expected
-    )
+    [InlineData(null)]
+    [InlineData("acme")]
+    public async Task A_priority_passes_on_with_or_without_a_fairness_key(string? key)
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .Configure(options => options.Defaults = defaults)
                 .AddFunction(
                     "app/first",
                     async (FunctionContext context) =>
@@ -154,7 +104,7 @@ public sealed class EarlierDefaultsTests
         await host.Services.GetRequiredService<IJobs>().EnqueueTextAsync("app/first", "", options);
         await host.RunUntilIdleAsync();
 
-        Assert.Equal(expected, string.Join(' ', _log));
+        Assert.Equal("High High High", string.Join(' ', _log));
     }
 
     [Fact]
@@ -165,16 +115,12 @@ public sealed class EarlierDefaultsTests
         Assert.NotEqual(MessageOptions.Default, new() { Priority = MessagePriority.Low });
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_shared_backlog_refuses_all_keys(bool isShared)
+    [Fact]
+    public async Task A_full_backlog_of_one_key_does_not_refuse_other_keys()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .Configure(options =>
-                    (options.BacklogMax, options.Compatibility.SharedBacklog) = (3, isShared)
-                )
+                .Configure(options => options.BacklogMax = 3)
                 .AddFunction("app/work", (TimeProvider time) => Task.Delay(Second, time))
         );
         for (var count = 0; count < 3; count++)
@@ -186,7 +132,7 @@ public sealed class EarlierDefaultsTests
             .EnqueueTextAsync("work", "", new() { PartitionKey = "b" });
         await host.AdvanceAsync(Second * 5);
 
-        Assert.Equal(!isShared, other.IsCommitted);
+        Assert.True(other.IsCommitted);
     }
 
     private async Task WorkAsync(
