@@ -215,7 +215,7 @@ public interface IWorkflows
     /// <summary>Returns a copy that starts and signals workflows only if a transaction commits.</summary>
     /// <param name="transaction">An open Npgsql transaction in the database of <c>UsePostgres</c>.</param>
     /// <exception cref="InvalidOperationException">
-    /// The host lacks <c>UsePostgres</c> , or the transaction has ended.
+    /// The host lacks <c>UsePostgres</c>, or the transaction has ended.
     /// </exception>
     IWorkflows InTransaction(DbTransaction transaction) =>
         throw new NotSupportedException($"{GetType().Name} does not implement InTransaction.");

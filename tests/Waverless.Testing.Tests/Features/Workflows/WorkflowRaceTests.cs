@@ -165,6 +165,7 @@ public sealed class WorkflowRaceTests
     public async Task An_event_wins_against_a_step_that_blocks_its_thread()
     {
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var options = new StepOptions { Interruptible = true };
         Task Block(CancellationToken ct)
         {
             begun.SetResult();
@@ -174,7 +175,13 @@ public sealed class WorkflowRaceTests
 
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
-                $"{await context.Race(() => context.Step("s", Block, new() { Interruptible = true }), () => context.WaitForEvent("stop"))}"
+            {
+                var winner = await context.Race(
+                    () => context.Step("s", Block, options),
+                    () => context.WaitForEvent("stop")
+                );
+                return $"{winner}";
+            }
         );
         var id = await flow.Workflows.StartAsync(FlowHost.Function, "");
         await begun.Task;

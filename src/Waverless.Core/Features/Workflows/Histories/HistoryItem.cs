@@ -80,7 +80,7 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// </summary>
     public const string Rejected = "/refused";
 
-    /// <summary>Value of <see cref="Name"/> for a stored cancellation that lets resumed branches run.</summary>
+    /// <summary>Value of <see cref="Name"/> for a cancellation that lets resumed branches run.</summary>
     public const string ResumedBranches = "/resume";
 
     /// <summary>Value of <see cref="Name"/> for a retry that does not count as an attempt.</summary>
@@ -119,7 +119,7 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Null unless the item is an event that was sent together with a start.</summary>
     public NextStart? NextStart { get; init; }
 
-    /// <summary>Identifies the input of a detached start or of a large call. Null in an earlier run.</summary>
+    /// <summary>Identifies the input of a detached start or a large call. Null in an earlier run.</summary>
     public string? InputDigest { get; init; }
 
     /// <summary>Null unless the item is the first step of a compensation.</summary>

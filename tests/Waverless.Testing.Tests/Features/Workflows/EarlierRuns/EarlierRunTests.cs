@@ -10,7 +10,7 @@ using Waverless.Workflows;
 
 namespace Waverless.Testing.Workflows;
 
-/// <summary>Runs that infer their clean-up, and runs that outlast a restart or a change of the code.</summary>
+/// <summary>Runs that infer their clean-up, and runs that outlast a change of the code.</summary>
 public sealed class EarlierRunTests : IDisposable
 {
     private const string Function = "app/flow";
