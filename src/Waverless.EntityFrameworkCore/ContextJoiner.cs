@@ -4,7 +4,6 @@ using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Npgsql;
-using Waverless.EntityFrameworkCore.Compatibility;
 using Waverless.EntityFrameworkCore.Registration;
 using Waverless.EntityFrameworkCore.Relational;
 using Waverless.Hosting;
@@ -104,12 +103,7 @@ internal sealed class ContextJoiner<TContext>(ContextActivator<TContext> activat
         try
         {
             Join(context, database, connection);
-            return OwnRetries.AreRefused(context, scope)
-                ? throw Refusal(
-                    "it enables retries in OnConfiguring. Move the call of EnableRetryOnFailure to "
-                        + "AddWaverlessDbContext, or set 'Waverless:Defaults' to '1.3'."
-                )
-                : context;
+            return context;
         }
         catch
         {

@@ -89,9 +89,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
             }
 
             connection.UseTransaction(transaction);
-            _whole = database.CompletesContexts
-                ? new(WithSavepoints(transaction, database), database, this) { IsWhole = true }
-                : null;
+            _whole = new(WithSavepoints(transaction, database), database, this) { IsWhole = true };
             database.CheckBeforeCommit(CreateCheck(_savepoints, context));
         });
         Database = database;

@@ -1,7 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Runtime;
 
@@ -28,17 +27,14 @@ internal static class HostContexts
         object Resolve(IServiceProvider provider)
         {
             var joiner = provider.GetRequiredService<ContextJoiner<TContext>>();
-            var joinsAll = provider.GetService<Behaviors>() is { JoinHostCode: true };
             var inner =
                 (IDbContextFactory<TContext>)(
                     own.ImplementationFactory?.Invoke(provider)
-                    ?? (joinsAll ? joiner.Activator.CreateFactory(provider, own.Lifetime) : null)
+                    ?? joiner.Activator.CreateFactory(provider, own.Lifetime)
                     ?? ActivatorUtilities.CreateInstance(provider, own.ImplementationType!)
                 );
             var isWrapped =
-                inner is PooledDbContextFactory<TContext>
-                    ? joinsAll
-                    : own.ImplementationFactory is null;
+                inner is PooledDbContextFactory<TContext> || own.ImplementationFactory is null;
             return isWrapped && ContextServices.AreBound(provider)
                 ? new JoiningFactory<TContext>(inner, joiner)
                 : inner;

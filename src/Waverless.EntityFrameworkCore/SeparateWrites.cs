@@ -16,10 +16,7 @@ internal sealed class SeparateWrites : IDbCommandInterceptor
 
     /// <summary>The calling function or step, if all of its contexts must join its transaction.</summary>
     public static FunctionContext? Run =>
-        JoinedService.Current
-            is { Behaviors.CompleteContexts: true, Host: InvocationHost { Run.IsAtomic: true } } run
-            ? run
-            : null;
+        JoinedService.Current is { Host: InvocationHost { Run.IsAtomic: true } } run ? run : null;
 
     /// <summary>Throws unless the context may write.</summary>
     public static void Check(DbContext? context)
@@ -84,7 +81,7 @@ internal sealed class SeparateWrites : IDbCommandInterceptor
 
     public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result) =>
         eventData.CommandSource == CommandSource.Migrations
-        && Run is { Behaviors.JoinHostCode: true } run
+        && Run is { } run
         && ContextTransactions.IsJoined(eventData.Context)
             ? throw new InvalidOperationException(
                 $"'{run.Address}' cannot run migrations or create tables in its transaction. Declare "

@@ -19,10 +19,9 @@ internal sealed class StaleEntities : IDbCommandInterceptor
     {
         if (
             ContextTransactions.Of(eventData.Context)?.Database
-                is { Batch: { Only: null, Visited: not null } batch } database
+                is { Batch: { Only: null, Visited: not null } batch }
             && eventData.Context!.ChangeTracker.Entries().Any()
             && !batch.TrySplit()
-            && database.RefusesStaleEntities
         )
         {
             // The function has made a call. Several statements need only one check.

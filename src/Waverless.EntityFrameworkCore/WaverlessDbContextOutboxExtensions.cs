@@ -1,7 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.EntityFrameworkCore.Registration;
 using Waverless.EntityFrameworkCore.Relational;
@@ -24,8 +23,8 @@ public static class WaverlessDbContextOutboxExtensions
     /// and in functions.
     /// </summary>
     /// <remarks>
-    /// The host needs the defaults of 1.3 and a data folder. Its durability becomes
-    /// <see cref="StorageDurability.Disk"/>. A host with <c>UsePostgres</c> already has an outbox.
+    /// The host needs a data folder and the default durability, <see cref="StorageDurability.Disk"/>.
+    /// A host with <c>UsePostgres</c> already has an outbox.
     /// </remarks>
     /// <typeparam name="TContext">
     /// A context of <c>AddWaverlessDbContext</c> whose model calls <c>AddWaverlessTables</c>.
@@ -36,19 +35,7 @@ public static class WaverlessDbContextOutboxExtensions
         where TContext : DbContext
     {
         ArgumentNullException.ThrowIfNull(builder);
-        if (TryAddOutbox<TContext>(builder.Services, hasStorage: false))
-        {
-            // This is only a default, so that the start can refuse an explicit setting.
-            builder.Services.Insert(
-                0,
-                ServiceDescriptor.Singleton<IConfigureOptions<WaverlessOptions>>(
-                    new ConfigureOptions<WaverlessOptions>(options =>
-                        options.Durability = StorageDurability.Disk
-                    )
-                )
-            );
-        }
-
+        TryAddOutbox<TContext>(builder.Services, hasStorage: false);
         return builder;
     }
 
@@ -57,8 +44,7 @@ public static class WaverlessDbContextOutboxExtensions
     /// loses no data if a host stops or fails. Rows commit together with jobs, messages and keys.
     /// </summary>
     /// <remarks>
-    /// The host needs the defaults of 1.3. Further settings are in the section <c>Waverless:Database</c> of
-    /// the host's configuration.
+    /// Further settings are in the section <c>Waverless:Database</c> of the host's configuration.
     /// </remarks>
     /// <typeparam name="TContext">
     /// A context of <c>AddWaverlessDbContext</c> whose model calls <c>AddWaverlessStorage</c>.

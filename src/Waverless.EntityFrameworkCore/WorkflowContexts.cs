@@ -10,7 +10,7 @@ namespace Waverless.EntityFrameworkCore;
 
 /// <summary>Keeps a context that was injected into a workflow from losing the changes of steps.</summary>
 /// <remarks>It cannot join a step, because parallel steps and further attempts would share it.</remarks>
-internal sealed class WorkflowContexts(DbContext context, bool allowsCodeChanges)
+internal sealed class WorkflowContexts(DbContext context)
 {
     public const string Advice =
         "A context that is injected into a workflow belongs to no step. Inside the step, get the context "
@@ -22,8 +22,6 @@ internal sealed class WorkflowContexts(DbContext context, bool allowsCodeChanges
     );
     private readonly HostTransactions.Source _source = HostContexts.SourceOf(context);
 
-    // The changes of the workflow's own code, which a replay makes again.
-    private HashSet<object> _earlier = [];
     private bool _isWatching;
 
     private static StepScope? Step =>
@@ -34,12 +32,9 @@ internal sealed class WorkflowContexts(DbContext context, bool allowsCodeChanges
     {
         var reuse = scope.GetService<ScopeReuse>();
         reuse?.Add(() => TryReset(context));
-        if (
-            reuse is not null
-            && InvocationResources.Running is { Call.Function.IsWorkflow: true } turn
-        )
+        if (reuse is not null && InvocationResources.Running is { Call.Function.IsWorkflow: true })
         {
-            reuse.StepsChanged += new WorkflowContexts(context, !turn.Behaviors.JoinHostCode).Check;
+            reuse.StepsChanged += new WorkflowContexts(context).Check;
         }
     }
 
@@ -65,7 +60,6 @@ internal sealed class WorkflowContexts(DbContext context, bool allowsCodeChanges
         else if (
             moment == StepMoment.LastEnded
                 ? own.HasUnsavedChanges
-                    && !_earlier.IsSupersetOf(ContextChanges.FindPending(context))
                 : _writers.Any(one =>
                     one.Value == Step && context.Entry(one.Key).State != EntityState.Detached
                 )
@@ -88,7 +82,6 @@ internal sealed class WorkflowContexts(DbContext context, bool allowsCodeChanges
             context.ChangeTracker.StateChanged += (_, change) => Track(change.Entry);
         }
 
-        _earlier = allowsCodeChanges ? ContextChanges.FindPending(context) : [];
         _writers.Clear();
     }
 

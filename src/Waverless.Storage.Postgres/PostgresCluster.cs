@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Waverless.Cluster.Leases;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
@@ -26,7 +25,6 @@ internal sealed class PostgresCluster(PostgresOptions options, IServiceProvider 
     public const string Section = WaverlessOptions.Section + ":Postgres";
 
     private readonly IServiceProvider _services = services;
-    private readonly Behaviors _behaviors = services.GetRequiredService<Behaviors>();
     private readonly BackgroundHealth _health = services.GetRequiredService<BackgroundHealth>();
     private readonly EntityTable[] _entityTables = [.. services.GetServices<EntityTable>()];
     private DataSources? _sources;
@@ -68,12 +66,7 @@ internal sealed class PostgresCluster(PostgresOptions options, IServiceProvider 
     {
         try
         {
-            Connections ??= await ClusterTables.ConnectAsync(
-                _sources!,
-                options.Schema,
-                _behaviors,
-                default
-            );
+            Connections ??= await ClusterTables.ConnectAsync(_sources!, options.Schema, default);
             return await RegisterAsync(Connections);
         }
         catch (StorageException e)
@@ -113,10 +106,7 @@ internal sealed class PostgresCluster(PostgresOptions options, IServiceProvider 
             Database = new ClusterDatabase
             {
                 Registry = registry,
-                Log = new PostgresLog(connections, resolver, own.Self.Id, tables.Format)
-                {
-                    Followers = Followers,
-                },
+                Log = new PostgresLog(connections, resolver, own.Self.Id) { Followers = Followers },
                 Lease = CreateLease(),
                 Section = Section,
                 Failures = new PostgresFailures(connections),
@@ -127,9 +117,7 @@ internal sealed class PostgresCluster(PostgresOptions options, IServiceProvider 
             Self = own.Self,
             PortReservation = PortReservation,
             Nodes = [.. nodes.Select(other => other.Node), own.Self],
-            Identity = own.Identity.WithRegistry(
-                new RegisteredPeers(connections, tables.Format, nodes)
-            ),
+            Identity = own.Identity.WithRegistry(new RegisteredPeers(connections)),
         };
     }
 
@@ -147,6 +135,11 @@ internal sealed class PostgresCluster(PostgresOptions options, IServiceProvider 
         else
         {
             PostgresLogMessages.Joining(Logger, tables.Name, schema, database);
+        }
+
+        if (tables.ConvertedFormat is { } format)
+        {
+            PostgresLogMessages.Converted(Logger, schema, format, Schema.Format);
         }
 
         if (connections.Server.IsPooled && connections.Sources.Settings.MaxAutoPrepare > 0)

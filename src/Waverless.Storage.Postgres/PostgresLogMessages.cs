@@ -64,9 +64,6 @@ internal static partial class PostgresLogMessages
     )]
     public static partial void DataSourceNotUsed(ILogger logger, string reason);
 
-    [LoggerMessage(4509, LogLevel.Warning, "'{Key}' is not a setting and has no effect. {Hint}")]
-    public static partial void UnknownSetting(ILogger logger, string key, string hint);
-
     [LoggerMessage(
         4510,
         LogLevel.Warning,
@@ -83,4 +80,12 @@ internal static partial class PostgresLogMessages
             + "To show the values, empty the table's array in wv_entity_table.hidden and restart the hosts."
     )]
     public static partial void StillHidden(ILogger logger, string table, string names);
+
+    [LoggerMessage(
+        4512,
+        LogLevel.Information,
+        "Converted the tables in the schema '{Schema}' from format {From} to format {To}. Hosts of release "
+            + "1.0.0 can no longer use them."
+    )]
+    public static partial void Converted(ILogger logger, string schema, int from, int to);
 }

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Npgsql;
-using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Logs;
@@ -10,7 +9,6 @@ using Waverless.Hosting.Threads;
 using Waverless.Runtime.Managed;
 using Waverless.Sql;
 using Waverless.Storage.Postgres;
-using Waverless.Storage.Postgres.Compatibility;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Sending;
 using Waverless.Storage.Postgres.Sql;
@@ -102,14 +100,6 @@ public static class WaverlessPostgresExtensions
         var services = builder.Services;
         services.AddSingleton(
             new PackageSection("Postgres", CreateShape)
-            {
-                LogUnknown = (loggers, key, hint) =>
-                    PostgresLogMessages.UnknownSetting(
-                        loggers.CreateLogger("Waverless.Storage.Postgres"),
-                        key,
-                        hint
-                    ),
-            }
         );
         services
             .AddOptions<PostgresOptions>()
@@ -139,12 +129,8 @@ public static class WaverlessPostgresExtensions
         services.TryAddSingleton<IWorkOutbox, PostgresOutbox>();
         ContextServices.BindOutbox(services);
         services.TryAddSingleton(new AmbientSuppression(DataSources.SuppressAmbientTransaction));
-        services.TryAddSingleton(provider =>
-            UnsavedContexts.Select(provider.GetRequiredService<Behaviors>())
-        );
         services.TryAddScoped<ITransactionScope>(provider => new FunctionDatabase(
-            provider.GetRequiredService<ApplicationDatabase>(),
-            provider.GetRequiredService<IContextCompletion>()
+            provider.GetRequiredService<ApplicationDatabase>()
         ));
         services.TryAddScoped<ISqlQueue>(provider => new SqlQueue(
             provider.GetRequiredService<ITransactionScope>()

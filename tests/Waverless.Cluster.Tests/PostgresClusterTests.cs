@@ -48,7 +48,6 @@ public sealed class PostgresClusterTests
             server.ConnectionString,
             2,
             "--Waverless:Postgres:UseFollowers=true",
-            "--Waverless:Compatibility:GradualUpdates=true",
             "--Logging:LogLevel:Waverless.Cluster.Leases=Information"
         );
         var tally = new Tally();

@@ -104,12 +104,11 @@ internal sealed class ProcessNode(NodePlace place, IReadOnlyList<string> options
     {
         await ForgetAsync();
         const string Program = "Waverless.ClusterNode";
-        string[] arguments = [TestLevel.Argument, .. options];
         if (place.Namespace is { } name)
         {
             _process = ChildProcess.StartAt(
                 "ip",
-                ["netns", "exec", name, SamplePrograms.PathOf(Program), .. arguments]
+                ["netns", "exec", name, SamplePrograms.PathOf(Program), .. options]
             );
             return;
         }
@@ -120,7 +119,7 @@ internal sealed class ProcessNode(NodePlace place, IReadOnlyList<string> options
             environment["WAVERLESS_FAILPOINT"] = failpoint;
         }
 
-        _process = ChildProcess.Start(Program, arguments, environment);
+        _process = ChildProcess.Start(Program, options, environment);
     }
 
     private static async Task<JsonElement> ReadAsync(HttpResponseMessage response)

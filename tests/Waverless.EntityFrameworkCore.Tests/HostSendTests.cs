@@ -272,31 +272,6 @@ public sealed class HostSendTests(Databases databases)
         await database.ExpectAsync("before", "row", "after");
     }
 
-    [Fact]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task At_level_1_2_a_send_in_a_TransactionScope_commits_with_a_warning()
-    {
-        var database = await databases.CreateAsync("sqlite");
-        await using var shop = await StartAsync(
-            database,
-            databases.NewPath(),
-            waverless => waverless.UseDefaults("1.2"),
-            services => services.AddDbContext<ShopDb>(options => database.Connect(options)),
-            hasOutbox: false
-        );
-
-        using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
-        {
-            await shop.NoteAsync("sent");
-        }
-
-        await database.ExpectAsync("sent");
-        Assert.Contains(
-            NodeLog.Current.Recent,
-            line => line.Contains("also runs after a rollback", StringComparison.Ordinal)
-        );
-    }
-
     private sealed class Announce(IJobs jobs) : SaveChangesInterceptor
     {
         public static void AddTo(Hosting.IWaverlessBuilder waverless) =>

@@ -64,20 +64,6 @@ public sealed class PartialSaveTests(Databases databases)
     }
 
     [Fact]
-    public async Task A_run_at_level_1_1_commits_no_part_of_a_failed_save()
-    {
-        await using var shop = await StartAsync(
-            databases,
-            "postgres",
-            waverless => AddFunction(waverless.UseDefaults("1.1"))
-        );
-        await shop.Db.WriteAsync("first");
-
-        Assert.Contains(Refusal, await shop.RunAsync("f", "none"), StringComparison.Ordinal);
-        Assert.Equal(["first"], await shop.Database.ReadAsync());
-    }
-
-    [Fact]
     public async Task A_provider_without_savepoints_is_reported_and_commits_no_part_of_a_save()
     {
         bool? hasSavepoints = null;

@@ -83,7 +83,7 @@ public sealed class RegistrationTests(Databases databases)
     }
 
     [Fact]
-    public async Task Retries_that_are_configured_later_also_work_at_level_1_2()
+    public async Task Retries_that_are_configured_later_work_in_a_function()
     {
         await using var shop = await StartAsync(
             databases,
@@ -120,10 +120,6 @@ public sealed class RegistrationTests(Databases databases)
                     databases.NewPath(),
                     w => w.Configure(options => options.DataFolder = null)
                 )
-        );
-        await RefusesAsync(
-            "defaults of 1.3",
-            () => StartAsync(database, databases.NewPath(), w => w.UseDefaults("1.2"))
         );
         await RefusesAsync(
             "AddWaverlessDbContext<ShopDb>",

@@ -52,7 +52,7 @@ internal sealed class PostgresPlace : StoragePlace
     }
 
     /// <summary>Returns the log as node 1 uses it, which owns all shards.</summary>
-    public async Task<PostgresLog> OpenLogAsync(int format = Schema.Format)
+    public async Task<PostgresLog> OpenLogAsync()
     {
         if (_connections is null)
         {
@@ -60,12 +60,7 @@ internal sealed class PostgresPlace : StoragePlace
                 ConnectionString.Parse(_database),
                 new(TestDeadlines.Scale)
             );
-            _connections = await ClusterTables.ConnectAsync(
-                sources,
-                null,
-                new(),
-                CancellationToken.None
-            );
+            _connections = await ClusterTables.ConnectAsync(sources, null, CancellationToken.None);
             await _connections.ExecuteAsync(
                 CancellationToken.None,
                 [
@@ -76,7 +71,7 @@ internal sealed class PostgresPlace : StoragePlace
             );
         }
 
-        return new PostgresLog(_connections, Resolver, new NodeId(1), format);
+        return new PostgresLog(_connections, Resolver, new NodeId(1));
     }
 
     public override async ValueTask DisposeAsync()

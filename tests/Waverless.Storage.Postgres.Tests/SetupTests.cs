@@ -13,25 +13,12 @@ public sealed class SetupTests
     [Theory]
     [InlineData("ConnectionString")]
     [InlineData("Tags:0")]
-    public async Task A_setting_without_UsePostgres_stops_a_host_with_the_new_defaults(string key)
+    public async Task A_setting_without_UsePostgres_stops_the_host(string key)
     {
-        var error = await PostgresHost.RefusalAsync(w => Set(w, key, Unused).UseDefaults("1.2"));
+        var error = await PostgresHost.RefusalAsync(w => Set(w, key, Unused));
         Assert.Contains($"'Waverless:Postgres:{key}' is set", error, StringComparison.Ordinal);
         Assert.DoesNotContain("sesame", error, StringComparison.Ordinal);
-        await using var empty = await PostgresHost.StartAsync(w =>
-            Set(w, key, "").UseDefaults("1.2")
-        );
-    }
-
-    [Fact]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task A_setting_without_UsePostgres_causes_a_warning()
-    {
-        await using var host = await PostgresHost.StartAsync(w => Set(w, "Schema", "shop"));
-        Assert.Contains(
-            host.Log,
-            line => line.Contains("Call UsePostgres()", StringComparison.Ordinal)
-        );
+        await using var empty = await PostgresHost.StartAsync(w => Set(w, key, ""));
     }
 
     [Fact]

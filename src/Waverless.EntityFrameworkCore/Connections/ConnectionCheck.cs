@@ -97,25 +97,20 @@ internal sealed class ConnectionCheck
             );
         var own = new NpgsqlConnectionStringBuilder(text);
         var obstacle =
-            FindLostMapping(context, database, options, isForeign)
+            FindLostMapping(context, database, isForeign)
             ?? Describe(ConnectionSettings.FindLostInDriver(own, database.Sources.Settings));
         if (obstacle is not null)
         {
             return new(obstacle);
         }
 
-        // Otherwise, Npgsql itself discards what an initializer has set.
-        var keepsSession =
-            own is { NoResetOnClose: true } or { Pooling: false } or { Multiplexing: true }
-            || options.Connection is { State: ConnectionState.Open };
-        var refusesInitializer = isForeign && (keepsSession || database.NeedsSharedSource);
         var canOpenNew =
             !own.Multiplexing
             && (
                 options.Connection is null
                 || (options.Connection.State == ConnectionState.Closed && !own.Pooling)
             );
-        if (refusesInitializer && !canOpenNew)
+        if (isForeign && !canOpenNew)
         {
             return new(OwnSource);
         }
@@ -125,10 +120,10 @@ internal sealed class ConnectionCheck
             database,
             own,
             isForeign ? source : null,
-            refusesInitializer
+            isForeign
         ) with
         {
-            HasOwnJsonOptions = isForeign && database.NeedsSharedSource,
+            HasOwnJsonOptions = isForeign,
             CommandTimeout =
                 own.ShouldSerialize("Command Timeout")
                 && own.CommandTimeout != database.Sources.Settings.CommandTimeout
@@ -152,12 +147,11 @@ internal sealed class ConnectionCheck
     private static string? FindLostMapping(
         DbContext context,
         FunctionDatabase database,
-        NpgsqlOptionsExtension options,
         bool isForeign
     )
     {
         // The code of the node's data source cannot be compared, so it may have the same mappings.
-        if (database.Sources.HasUserCode && !(isForeign && database.NeedsSharedSource))
+        if (database.Sources.HasUserCode && !isForeign)
         {
             return null;
         }
@@ -166,17 +160,14 @@ internal sealed class ConnectionCheck
             .GetService<IEnumerable<INpgsqlDataSourceConfigurationPlugin>>()
             .Select(plugin => plugin.GetType().Assembly)
             .ToHashSet();
-        var checksJson = database.NeedsSharedSource
-            ? isForeign
-            : options.DataSourceBuilderAction is not null;
-        if (plugins.Count == 0 && !checksJson)
+        if (plugins.Count == 0 && !isForeign)
         {
             return null;
         }
 
         bool IsLost(RelationalTypeMapping mapping) =>
             plugins.Contains(mapping.GetType().Assembly)
-            || (checksJson && IsSerialized(mapping))
+            || (isForeign && IsSerialized(mapping))
             || (mapping.ElementTypeMapping is RelationalTypeMapping element && IsLost(element));
 
         var lost = context
@@ -250,22 +241,18 @@ internal sealed class ConnectionCheck
         FunctionDatabase database,
         NpgsqlConnectionStringBuilder own,
         DbDataSource? foreign,
-        bool refusesInitializer
+        bool isForeign
     )
     {
         var key = ConnectionSettings.SessionOf(own);
-        if (
-            foreign is null
-            && !refusesInitializer
-            && key == ConnectionSettings.SessionOf(database.Sources.Settings)
-        )
+        if (!isForeign && key == ConnectionSettings.SessionOf(database.Sources.Settings))
         {
             return ConnectionVerdict.Equal;
         }
 
         // The data source of a connection object is unknown.
         var known =
-            foreign is null && refusesInitializer
+            foreign is null && isForeign
                 ? new()
                 : _compared.GetOrCreateValue(foreign ?? (object)this);
         if (known.TryGetValue(key, out var verdict))
@@ -275,7 +262,7 @@ internal sealed class ConnectionCheck
 
         var expected = IdentityOf(database.Begin().Connection!);
         using var outside = DataSources.SuppressAmbientTransaction();
-        var isInitialized = refusesInitializer && HasInitializer(context, database, foreign);
+        var isInitialized = isForeign && HasInitializer(context, database, foreign);
         var connection = OpenNew(context, foreign);
         var actual = IdentityOf(connection);
 

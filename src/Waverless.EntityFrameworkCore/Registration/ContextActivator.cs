@@ -1,7 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Compatibility;
 
 namespace Waverless.EntityFrameworkCore.Registration;
 
@@ -21,11 +20,6 @@ internal sealed class ContextActivator<TContext>(IServiceCollection services)
 
     public TContext Create(IServiceProvider scope)
     {
-        if (scope.GetService<Behaviors>() is not { JoinHostCode: true })
-        {
-            return ActivatorUtilities.CreateInstance<TContext>(scope);
-        }
-
         var options =
             _hasScopedPart && _hasSharedOptions
                 ? Configure(scope)

@@ -28,7 +28,7 @@ internal sealed class ContextDatabase(
     RowOutbox outbox,
     RowInbox inbox,
     IServiceProvider scope
-) : RunDatabase(new SavedContexts()), IDisposable
+) : RunDatabase, IDisposable
 {
     // A context that is being disposed no longer resolves its services.
     private static readonly ConditionalWeakTable<DbConnection, ContextDatabase> Begun = [];

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Hosting;
 using Waverless.Hosting.Connectors;
@@ -89,17 +88,18 @@ internal sealed class OutboxLifetime(
     private string? FindProblem()
     {
         var options = services.GetRequiredService<IOptions<WaverlessOptions>>().Value;
-        return services.GetService<ApplicationDatabase>() is not null
-                ? "cannot be combined with UsePostgres, which has its own outbox. Remove one of the calls"
-            : services.GetRequiredService<Behaviors>()
-                is not { JoinHostCode: true, JoinServices: true, CompleteContexts: true }
-                ? "needs the defaults of 1.3, with JoinServices and CompleteContexts. "
-                    + "Call UseDefaults(\"1.3\")"
-            : database.Context.HasStorage
+        if (services.GetService<ApplicationDatabase>() is not null)
+        {
+            return "cannot be combined with UsePostgres, which has its own outbox. Remove one of the calls";
+        }
+
+        var isSafe =
+            database.Context.HasStorage
             || options is { Durability: StorageDurability.Disk, DataFolder: not null }
             || services.GetService<IConnectorReplacement>() is not null
-            || TestHosts.IsTest(services)
-                ? null
+            || TestHosts.IsTest(services);
+        return isSafe
+            ? null
             : "deletes rows whose work a power failure could lose. Use a data folder, and remove "
                 + "'Waverless:Durability' or set it to 'Disk'. In a test, call AddWaverlessTesting()";
     }

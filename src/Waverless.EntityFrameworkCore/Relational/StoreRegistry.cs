@@ -194,7 +194,7 @@ internal sealed partial class StoreRegistry(
         return await records.CommitAsync(Home, commit, ct);
     }
 
-    // Release 1.3.0 reads these rows as results of runs. It ignores them, because no store has the id 0.
+    // The store id 0 distinguishes these rows from the results of runs.
     private Task WriteRowAsync(string id, long counter, bool exists, CancellationToken ct)
     {
         var place = Encoding.UTF8.GetBytes($"'{_folder}' on {Environment.MachineName}");

@@ -48,12 +48,7 @@ internal sealed class NodeRows(StorageDatabase database) : DatabasePeers
         ).FirstOrDefault();
     }
 
-    protected override async Task<bool> FindAsync(
-        NodeId node,
-        string hash,
-        Func<bool> isSigned,
-        CancellationToken ct
-    ) =>
+    protected override async Task<bool> FindAsync(NodeId node, string hash, CancellationToken ct) =>
         await database.Control.ReadAsync(session => FindCertificateAsync(session, node), ct)
             is { } stored
         && Convert.ToHexString(stored) == hash;

@@ -120,9 +120,7 @@ internal sealed class ConnectionQuota(NpgsqlDataSource source, int size, Session
                         ? ". Waverless creates its tables, but not the database. Run CREATE DATABASE, "
                             + "or correct 'Database' in the connection string. "
                             + "If the application creates the "
-                            + "database, do so before the first use of Waverless. "
-                            + "A hosted service for this must be "
-                            + "registered before AddWaverless, unless 'Waverless:Defaults' is '1.3'."
+                            + "database, do so before the first use of Waverless."
                         : ""
                 ),
             e

@@ -1,6 +1,5 @@
 using Npgsql;
 using Waverless.Cluster;
-using Waverless.Compatibility;
 
 namespace Waverless.Storage.Postgres.Connections;
 
@@ -53,11 +52,6 @@ internal sealed class PostgresConnections : IAsyncDisposable
 
     /// <summary>Schema of the cluster's tables.</summary>
     public string Schema { get; }
-
-    /// <summary>Missing schema before <see cref="Schema"/> in the search path. Null for none.</summary>
-    public string? SkippedSchema { get; init; }
-
-    public Behaviors Behaviors { get; init; } = new();
 
     public ClusterDeadlines Deadlines => Sources.Deadlines;
 

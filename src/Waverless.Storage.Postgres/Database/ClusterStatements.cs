@@ -3,7 +3,7 @@ namespace Waverless.Storage.Postgres.Database;
 /// <summary>SQL that concerns a cluster as a whole.</summary>
 internal static class ClusterStatements
 {
-    public const string Read = "SELECT format, name, authority FROM wv_cluster";
+    public const string Read = "SELECT format, name FROM wv_cluster";
 
     public const string Add = """
         INSERT INTO wv_cluster (format, version, name, authority) VALUES ($1, 1, $2, '')
@@ -12,18 +12,6 @@ internal static class ClusterStatements
     /// <summary>Renames a cluster that has no nodes yet, because it was attached or restored.</summary>
     public const string Rename = """
         UPDATE wv_cluster SET name = $1 WHERE NOT EXISTS (SELECT FROM wv_node)
-        """;
-
-    /// <summary>Changes the format to 3 if all recent nodes have registered support for it.</summary>
-    public const string Upgrade = """
-        UPDATE wv_cluster SET format = 3, authority = ''
-        WHERE NOT EXISTS (
-            SELECT FROM wv_node n
-            WHERE seen > now() - interval '1 day' AND NOT EXISTS (
-                SELECT FROM wv_record
-                WHERE partition = 0 AND key = convert_to('node/' || n.node || '/format', 'UTF8')
-            )
-        )
         """;
 
     /// <summary>

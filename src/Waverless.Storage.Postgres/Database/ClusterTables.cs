@@ -1,7 +1,5 @@
 using Npgsql;
-using Waverless.Compatibility;
 using Waverless.Hosting.Cluster;
-using Waverless.Storage.Postgres.Compatibility;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Transport.Identity;
 
@@ -12,15 +10,7 @@ internal sealed record ClusterTables
 {
     private const string DefaultName = "waverless";
 
-    /// <summary>Time for which hosts of an earlier format can return after the last one was seen.</summary>
-    private static readonly TimeSpan RollbackTimeout = TimeSpan.FromDays(1);
-
-    public required int Format { get; init; }
-
     public required string Name { get; init; }
-
-    /// <summary>Certificate and key of the authority that hosts of format 1 trust. Otherwise empty.</summary>
-    public required string Authority { get; init; }
 
     /// <summary>Object id of <c>wv_cluster</c>. It changes when a dump is restored over the tables.</summary>
     public long Table { get; private init; }
@@ -37,17 +27,18 @@ internal sealed record ClusterTables
     /// <summary>Whether this call has found a restored copy and started a new history.</summary>
     public bool IsRestored { get; private init; }
 
+    /// <summary>The format from which this call has converted the tables. Null if it has not.</summary>
+    public int? ConvertedFormat { get; private init; }
+
     /// <summary>Finds the schema of the tables, and returns connections that use it.</summary>
     /// <param name="sources">The pools.</param>
     /// <param name="schema">The configured schema. Null to use the search path.</param>
-    /// <param name="behaviors">Behaviors of the host.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="ClusterSetupException">The schema cannot be determined.</exception>
     /// <exception cref="Kv.StorageException">The database cannot be used.</exception>
     public static async Task<PostgresConnections> ConnectAsync(
         DataSources sources,
         string? schema,
-        Behaviors behaviors,
         CancellationToken ct
     )
     {
@@ -61,19 +52,8 @@ internal sealed record ClusterTables
                 var path = sources.Settings.SearchPath is { Length: > 0 } given
                     ? given
                     : server.SearchPath;
-                var (chosen, skipped) = await SchemaChoice.ChooseAsync(
-                    session,
-                    schema,
-                    path,
-                    server.User,
-                    behaviors,
-                    ct
-                );
-                return new PostgresConnections(sources, server, chosen)
-                {
-                    SkippedSchema = skipped,
-                    Behaviors = behaviors,
-                };
+                var chosen = await SchemaChoice.ChooseAsync(session, schema, path, server.User, ct);
+                return new PostgresConnections(sources, server, chosen);
             },
             // Long enough for a database that starts on demand.
             2 * sources.Deadlines.ControlTimeout,
@@ -87,13 +67,13 @@ internal sealed record ClusterTables
         CancellationToken ct
     ) => (await connections.QueryAsync(row => row.GetBoolean(1), ct, Exists(connections)))[0];
 
-    /// <summary>Opens the tables. Creates them and their schema if they do not exist.</summary>
+    /// <summary>Opens the tables. Creates missing tables, and converts those of an earlier format.</summary>
     /// <param name="connections">Connections to the database.</param>
     /// <param name="name">The configured name of the cluster. Null to accept any name.</param>
     /// <param name="isRestored">Whether to treat the tables as restored even if they do not look so.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="ClusterSetupException">
-    /// The tables cannot be created, have a newer format, or belong to another cluster.
+    /// The tables cannot be created or converted, have a newer format, or belong to another cluster.
     /// </exception>
     /// <exception cref="Kv.StorageException">The database cannot be used.</exception>
     public static async Task<ClusterTables> OpenAsync(
@@ -114,13 +94,14 @@ internal sealed record ClusterTables
                     Statement.Of("SELECT pg_advisory_xact_lock($1)").With(Schema.CreationLock)
                 );
                 await CreateAsync(session, connections, ct);
-                var tables = await ReadOrAddAsync(session, name, ct);
+                var (tables, format) = await ReadOrAddAsync(session, name, ct);
                 await CopiedTables.CompleteAsync(session, connections.Schema, !tables.IsNew, ct);
                 tables = await tables.CheckOriginAsync(session, system, isRestored, ct);
                 tables = await tables.CheckNameAsync(session, connections, name, ct);
-                if (connections.SkippedSchema is { } skipped)
+                if (format < Schema.Format)
                 {
-                    await ClusterAlias.OfSchema(skipped).AddAsync(session, ct);
+                    await EarlierFormats.ConvertAsync(session, format, ct);
+                    tables = tables with { ConvertedFormat = format };
                 }
 
                 await transaction.CommitAsync(ct);
@@ -190,28 +171,23 @@ internal sealed record ClusterTables
         }
     }
 
-    private static async Task<ClusterTables> ReadOrAddAsync(
+    private static async Task<(ClusterTables Tables, int Format)> ReadOrAddAsync(
         Session session,
         string? name,
         CancellationToken ct
     )
     {
         var rows = await session.QueryAsync(
-            row => new ClusterTables
-            {
-                Format = row.GetInt32(0),
-                Name = row.GetString(1),
-                Authority = row.GetString(2),
-            },
+            row => (Format: row.GetInt32(0), Name: row.GetString(1)),
             ct,
             Statement.Of(ClusterStatements.Read)
         );
-        if (rows is [var tables])
+        if (rows is [var stored])
         {
-            return tables.Format <= Schema.Format
-                ? tables
+            return stored.Format <= Schema.Format
+                ? (new ClusterTables { Name = stored.Name }, stored.Format)
                 : throw new ClusterSetupException(
-                    $"The database tables have format {tables.Format}; expected at most "
+                    $"The database tables have format {stored.Format}; expected at most "
                         + $"{Schema.Format}. A newer version of Waverless created them. Run that "
                         + "version or a later one."
                 );
@@ -222,13 +198,7 @@ internal sealed record ClusterTables
             ct,
             Statement.Of(ClusterStatements.Add).With(Schema.Format).With(name)
         );
-        return new ClusterTables
-        {
-            Format = Schema.Format,
-            Name = name,
-            Authority = "",
-            IsNew = true,
-        };
+        return (new ClusterTables { Name = name, IsNew = true }, Schema.Format);
     }
 
     private async Task<ClusterTables> CheckOriginAsync(
@@ -257,24 +227,13 @@ internal sealed record ClusterTables
 
         // Written at each start, so that it follows pg_upgrade and tools that rewrite tables.
         await session.ExecuteAsync(ct, origin.ToStatement());
-        var tables = this with
+        return this with
         {
             Table = origin.Table,
             Since = origin.Since,
             Restore = origin.Restore,
             IsRestored = isRestored,
         };
-        var mayUpgrade =
-            Format < Schema.Format && current.Since - origin.Since > RollbackTimeout.TotalSeconds;
-        return
-            mayUpgrade
-            && await session.ExecuteAsync(ct, Statement.Of(ClusterStatements.Upgrade)) == 1
-            ? tables with
-            {
-                Format = Schema.Format,
-                Authority = "",
-            }
-            : tables;
     }
 
     private async Task<ClusterTables> CheckNameAsync(
@@ -302,14 +261,7 @@ internal sealed record ClusterTables
             return this with { Name = name };
         }
 
-        var alias = ClusterAlias.OfName(name);
-        var trap = $"'Waverless:ClusterName' is '{name}', but the host joins the cluster '{Name}'.";
-        if (Format == Schema.FirstFormat && ClusterAlias.Permits(connections.Behaviors, trap))
-        {
-            await alias.AddAsync(session, ct);
-        }
-
-        return await alias.ExistsAsync(session, connections.Schema, ct)
+        return await ClusterAlias.OfName(name).ExistsAsync(session, connections.Schema, ct)
             ? this
             : throw new ClusterSetupException(
                 $"'Waverless:ClusterName' is '{name}', but the schema '{connections.Schema}' of the database "

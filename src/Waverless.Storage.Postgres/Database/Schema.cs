@@ -5,17 +5,9 @@ internal static class Schema
 {
     /// <summary>
     /// Version of the tables. Nodes that support only older versions do not start.
+    /// <see cref="EarlierFormats"/> converts older tables.
     /// </summary>
     public const int Format = 3;
-
-    /// <summary>The first format in which <c>wv_log</c> can contain staged commits.</summary>
-    public const int StagingFormat = 3;
-
-    /// <summary>
-    /// The format that nodes keep for as long as nodes of the previous release may run. It has the same
-    /// tables. It stores the key of an authority, and each commit updates <c>wv_partition.revision</c>.
-    /// </summary>
-    public const int FirstFormat = 1;
 
     /// <summary>
     /// PostgreSQL notification channel on which nodes announce changes to the registry of nodes and

@@ -1,8 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Waverless.Compatibility;
 using Waverless.Hosting.Cluster;
-using Waverless.Storage.Postgres.Compatibility;
 using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Database;
@@ -10,7 +8,8 @@ namespace Waverless.Storage.Postgres.Database;
 /// <summary>Determines the schema of a cluster's tables.</summary>
 /// <remarks>
 /// PostgreSQL skips the entries of a search path that do not exist. That would put a staging host
-/// into the production cluster, or hide a cluster once a schema is created in front of it.
+/// into the production cluster, or hide a cluster once a schema is created in front of it. Release 1.0.0
+/// did skip them, so a search path with a missing schema can have led to its tables.
 /// </remarks>
 internal static partial class SchemaChoice
 {
@@ -21,34 +20,31 @@ internal static partial class SchemaChoice
     private const string Describe = """
         SELECT n.nspname::text, c.oid IS NOT NULL,
             coalesce(pg_get_userbyid(c.relowner) = current_user, false),
-            coalesce(has_table_privilege(c.oid, 'UPDATE'), false),
-            has_schema_privilege(n.oid, 'CREATE') AND NOT has_database_privilege(current_database(), 'CREATE')
+            coalesce(has_table_privilege(c.oid, 'UPDATE'), false)
         FROM pg_namespace n
         LEFT JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = 'wv_cluster'
         WHERE n.nspname = ANY($1) AND has_schema_privilege(n.oid, 'USAGE')
         """;
 
-    /// <summary>Returns the schema, which may not exist yet, and a missing schema before it.</summary>
+    /// <summary>Returns the schema, which may not exist yet.</summary>
     /// <param name="session">A connection with the server's settings.</param>
     /// <param name="configured">The configured schema. Null to use the search path.</param>
     /// <param name="searchPath">The search path.</param>
     /// <param name="user">The current user.</param>
-    /// <param name="behaviors">Behaviors of the host.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="ClusterSetupException">The name is invalid, or two schemas are possible.</exception>
-    public static async Task<(string Name, string? Skipped)> ChooseAsync(
+    public static async Task<string> ChooseAsync(
         Session session,
         string? configured,
         string searchPath,
         string user,
-        Behaviors behaviors,
         CancellationToken ct
     )
     {
         if (!string.IsNullOrEmpty(configured))
         {
             return Encoding.UTF8.GetByteCount(configured) <= NameBytesMax
-                ? (configured, null)
+                ? configured
                 : throw new ClusterSetupException(
                     $"{Setting} is '{configured}'; expected a name of at most {NameBytesMax} bytes."
                 );
@@ -61,8 +57,7 @@ internal static partial class SchemaChoice
                 row.GetString(0),
                 row.GetBoolean(1),
                 row.GetBoolean(2),
-                row.GetBoolean(3),
-                row.GetBoolean(4)
+                row.GetBoolean(3)
             ),
             ct,
             Statement.Of(Describe).With(names)
@@ -79,45 +74,42 @@ internal static partial class SchemaChoice
         var next = existing.Skip(first + 1).FirstOrDefault(schema => schema is not null);
         if (
             existing[first] is null
-            && next is not null
-            && await SkipsAsync(session, names[first], next, behaviors, ct)
+            && next is { HasCluster: true, IsWritable: true }
+            && await SkipsAsync(session, names[first], next.Name, ct)
         )
         {
-            return (next.Name, names[first]);
+            return next.Name;
         }
 
         var isHidden = entries[first] == OwnSchema && existing[first] is not { HasCluster: true };
-        return isHidden && next is { HasCluster: true, IsWritable: true }
-            ? (next.IsOwn ? next.Name : throw Ambiguous(names[first], next.Name), null)
-            : (names[first], null);
+        if (isHidden && next is { HasCluster: true, IsWritable: true })
+        {
+            return next.IsOwn ? next.Name : throw Ambiguous(names[first], next.Name);
+        }
+
+        return names[first];
     }
 
-    /// <summary>Returns whether the host uses the schema after a missing one, as 1.0.0 did.</summary>
+    /// <summary>Returns whether the cluster in the next schema has the missing schema as an alias.</summary>
+    /// <exception cref="ClusterSetupException">The cluster has no alias, but is of 1.0.0.</exception>
     private static async Task<bool> SkipsAsync(
         Session session,
         string missing,
-        Found next,
-        Behaviors behaviors,
+        string next,
         CancellationToken ct
     )
     {
-        var trap =
-            $"The schema '{missing}' of the search path does not exist, so the host uses '{next.Name}'.";
-        if (next is not { HasCluster: true, IsWritable: true })
+        if (await ClusterAlias.OfSchema(missing).ExistsAsync(session, next, ct))
         {
-            return next is { HasCluster: false, IsOnlyChoice: true }
-                && ClusterAlias.Permits(behaviors, trap);
+            return true;
         }
 
-        return await ClusterAlias.OfSchema(missing).ExistsAsync(session, next.Name, ct)
-            || (
-                await FormatAsync(session, next.Name, ct) == Schema.FirstFormat
-                && (
-                    ClusterAlias.Permits(behaviors, trap)
-                        ? true
-                        : throw Ambiguous(missing, next.Name)
-                )
-            );
+        if (await FormatAsync(session, next, ct) == EarlierFormats.First)
+        {
+            throw Ambiguous(missing, next);
+        }
+
+        return false;
     }
 
     private static string[] Parse(string searchPath) =>
@@ -158,12 +150,5 @@ internal static partial class SchemaChoice
                 + $"to '{first}' to create a new one."
         );
 
-    // IsOnlyChoice: the role may create tables in the schema, but no other schema.
-    private sealed record Found(
-        string Name,
-        bool HasCluster,
-        bool IsOwn,
-        bool IsWritable,
-        bool IsOnlyChoice
-    );
+    private sealed record Found(string Name, bool HasCluster, bool IsOwn, bool IsWritable);
 }

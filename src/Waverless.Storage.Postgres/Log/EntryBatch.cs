@@ -27,12 +27,7 @@ internal static class EntryBatch
         {
             // An entry of an earlier epoch can still be waiting, and the result names only partitions.
             if (
-                entries[i]
-                    is {
-                        Tickets: null,
-                        Bytes: <= ElementBytesMax,
-                        Format: > Database.Schema.FirstFormat
-                    }
+                entries[i] is { Tickets: null, Bytes: <= ElementBytesMax }
                 && (i == 0 || entries[i - 1].Head.Id != entries[i].Head.Id)
             )
             {

@@ -28,9 +28,6 @@ internal sealed class LogEntry(
 
     public int Bytes => records.Length;
 
-    /// <summary>Format of the tables.</summary>
-    public int Format { get; init; } = Database.Schema.Format;
-
     /// <summary>
     /// Whether the entry is part of a function's transaction. Such an entry must not be appended
     /// outside of this transaction.
@@ -61,11 +58,7 @@ internal sealed class LogEntry(
     public NpgsqlBatchCommand ToStatement()
     {
         var statement = Statement
-            .Of(
-                Tickets is not null ? LogStatements.AppendStaged
-                : Format == Database.Schema.FirstFormat ? LogStatements.AppendAndUpdate
-                : LogStatements.Append
-            )
+            .Of(Tickets is null ? LogStatements.Append : LogStatements.AppendStaged)
             .With(head.Id)
             .With(head.Epoch)
             .With(Before)

@@ -47,19 +47,6 @@ internal static class LogStatements
         """;
 
     /// <summary>
-    /// Like <see cref="Append"/>, for <see cref="Database.Schema.FirstFormat"/>, whose nodes read the
-    /// last revision from <c>wv_partition</c>.
-    /// </summary>
-    public const string AppendAndUpdate = """
-        WITH mine AS (
-            UPDATE wv_partition SET revision = $4
-            WHERE id = $1 AND epoch = $2 AND revision = $3
-            RETURNING id
-        )
-        INSERT INTO wv_log (partition, revision, batch) SELECT id, $4, $5 FROM mine
-        """;
-
-    /// <summary>
     /// Like <see cref="Append"/>, and deletes the staged commits with the sorted tickets $6. Changes no
     /// row if a ticket is missing, because the rows of its function are then missing too.
     /// </summary>

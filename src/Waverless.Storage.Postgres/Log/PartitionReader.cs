@@ -305,10 +305,6 @@ internal sealed class PartitionReader(PostgresConnections connections, NodeId se
             ]
         );
 
-    /// <summary>
-    /// Reads the staged commits. These can exist whatever format this node has found, because a node that
-    /// started later can have upgraded the tables.
-    /// </summary>
     private static Task<List<StagedCommit>> ReadStagedAsync(
         NpgsqlDataReader rows,
         CancellationToken ct

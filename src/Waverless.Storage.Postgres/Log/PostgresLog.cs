@@ -17,12 +17,10 @@ namespace Waverless.Storage.Postgres.Log;
 /// <param name="connections">Connections to the database.</param>
 /// <param name="resolver">Resolves appends that have failed.</param>
 /// <param name="self">Id of this node.</param>
-/// <param name="format">Format of the tables.</param>
 internal sealed class PostgresLog(
     PostgresConnections connections,
     LogResolver resolver,
-    NodeId self,
-    int format
+    NodeId self
 ) : ISharedLog, IStagingLog, IFollowedLog
 {
     private readonly LogWriter _writer = new(
@@ -36,8 +34,6 @@ internal sealed class PostgresLog(
     private readonly ConcurrentDictionary<long, (string History, long Revision)> _flushed = new();
 
     public IReplicaLog Replicas => _reader;
-
-    public bool CanStage => format >= Database.Schema.StagingFormat;
 
     /// <summary>The entity tables. Null in a tool.</summary>
     public IFollowedLog? Followers { get; init; }
@@ -150,7 +146,6 @@ internal sealed class PostgresLog(
     {
         var entry = new LogEntry(head, before, revision, records)
         {
-            Format = format,
             IsOfFunction = within is FunctionTransaction,
         };
         return connections.Confirmed.TrackAsync(

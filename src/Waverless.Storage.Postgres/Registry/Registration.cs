@@ -26,11 +26,8 @@ internal sealed record Registration(ClusterNode Self, NodeIdentity Identity, Clu
         connections.Control.RunAsync(
             async (session, ct) =>
             {
-                // Only nodes of the first format check the authority.
-                using var authority =
-                    tables.Authority.Length > 0
-                        ? ClusterAuthority.FromPem(tables.Authority, time)
-                        : ClusterAuthority.Create(tables.Name, time);
+                // Other nodes check the registered hash, and not the authority.
+                using var authority = ClusterAuthority.Create(tables.Name, time);
                 await using var transaction = await session.BeginAsync(ct);
                 List<int> ids;
                 do

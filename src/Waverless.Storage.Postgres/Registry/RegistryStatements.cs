@@ -94,10 +94,8 @@ internal static class RegistryStatements
         WHERE present ORDER BY node
         """;
 
-    /// <summary>Returns what is needed to decide whether a node may connect.</summary>
-    public const string ReadPeer = $"""
-        SELECT {Certificate}, present, beat FROM wv_node n WHERE node = $1
-        """;
+    /// <summary>Returns the <see cref="Certificate"/> of a node. Returns no row for an unknown node.</summary>
+    public const string ReadCertificate = $"SELECT {Certificate} FROM wv_node n WHERE node = $1";
 
     /// <summary>
     /// Returns the rows of <see cref="ReadNodes"/>, or one row of nulls. Each row also has the version of the

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Nodes;
 using Waverless.Storage.Postgres.Sql;
@@ -86,7 +85,7 @@ internal sealed class PostgresSends(
             .GetRequiredService<DeferredStart>()
             .WhenOpen(() =>
             {
-                if (table.Exists && services.GetRequiredService<Behaviors>().JoinServices)
+                if (table.Exists)
                 {
                     Relay.Wake();
                 }

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
@@ -72,15 +71,6 @@ internal sealed class ApplicationDatabase(IServiceProvider services) : IAsyncDis
         var logger = services
             .GetRequiredService<NodeLoggers>()
             .CreateLogger("Waverless.Storage.Postgres");
-        var behaviors = services.GetRequiredService<Behaviors>();
-        if (behaviors is { CompleteContexts: false, JoinServices: false })
-        {
-            // Tests of earlier versions can rely on their functions not reaching the configured database.
-            throw new InvalidOperationException(
-                "SQL in a test host needs UseDefaults(\"1.3\"). It then runs in the database of UsePostgres."
-            );
-        }
-
         var health = services.GetRequiredService<BackgroundHealth>();
 
         // Many functions can wait here at once, and connecting needs a thread of the pool.
@@ -96,9 +86,7 @@ internal sealed class ApplicationDatabase(IServiceProvider services) : IAsyncDis
                     logger
                 );
                 return _ofTest ??= new(
-                    Task.Run(() =>
-                            ClusterTables.ConnectAsync(sources, options.Schema, behaviors, default)
-                        )
+                    Task.Run(() => ClusterTables.ConnectAsync(sources, options.Schema, default))
                         .GetAwaiter()
                         .GetResult(),
                     (Random.Shared.Next(), 1),

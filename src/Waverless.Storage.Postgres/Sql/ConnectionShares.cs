@@ -7,9 +7,8 @@ namespace Waverless.Storage.Postgres.Sql;
 /// free when it takes another, so its queue cannot make others wait. Thread-safe.
 /// </summary>
 /// <param name="size">Number of connections.</param>
-/// <param name="hasReserve">Whether a fifth of the connections is kept for keys that hold few.</param>
 /// <param name="canOverdraw">Whether a run for which others wait can exceed the size.</param>
-internal sealed class ConnectionShares(int size, bool hasReserve, bool canOverdraw)
+internal sealed class ConnectionShares(int size, bool canOverdraw)
 {
     private readonly Lock _gate = new();
     private readonly HashSet<ConnectionSlot> _held = [];
@@ -22,7 +21,8 @@ internal sealed class ConnectionShares(int size, bool hasReserve, bool canOverdr
 
     public int HeldCount => _held.Count;
 
-    private int Reserve => hasReserve ? Math.Max(Size / 5, Math.Min(2, Size / 3)) : 0;
+    /// <summary>The connections that are kept for keys that hold few.</summary>
+    private int Reserve => Math.Max(Size / 5, Math.Min(2, Size / 3));
 
     public void Resize(int next)
     {

@@ -49,9 +49,6 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
     public bool NeedsTest { get; init; } =
         run?.Call is not { CanRunAgain: true, TestsConnections: false };
 
-    /// <summary>Returns whether the server has yet to confirm <c>BEGIN</c>. Null if unknown.</summary>
-    public Func<bool>? IsUnanswered { get; set; }
-
     /// <summary>The level of the transaction that a test of the connection begins. Null for none.</summary>
     public IsolationLevel? Isolation { get; init; }
 
@@ -66,7 +63,8 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
         Connection?.FullState == ConnectionState.Broken
         && !NeedsTest
         && run!.Call.CanRunAgain
-        && (IsUnanswered?.Invoke() ?? (HasSavepoint && !IsCommitting));
+        && HasSavepoint
+        && !IsCommitting;
 
     /// <summary>The server's process. 0 behind a pooler.</summary>
     public int ProcessId { get; set; }

@@ -46,19 +46,10 @@ internal sealed class FunctionConnections : IDisposable
     )
     {
         (Node, _health, _logger) = (node, health, logger);
-        var isAutomatic = node.Sources.FunctionsMax is null;
-        Shares = new(
-            SizeFor(hosts: 1),
-            (isAutomatic && !node.Server.IsPooled) || node.Behaviors.ReserveSqlConnections,
-            isAutomatic
-        );
+        Shares = new(SizeFor(hosts: 1), canOverdraw: node.Sources.FunctionsMax is null);
         var name = node.Sources.Settings.ApplicationName ?? DataSources.ApplicationName;
-        var hasLabels = name == DataSources.ApplicationName || node.Behaviors.LabelSqlTransactions;
-        Marks = new(hasLabels ? name : null, self.Cluster, self.Node, Shares)
-        {
-            UsesSavepoints = node.Behaviors.MarkSqlBySavepoint,
-        };
-        if (Marks.UsesSavepoints && HasProcesses)
+        Marks = new(name, self.Cluster, self.Node, Shares);
+        if (HasProcesses)
         {
             Marks.LabelPool(node.Sources);
         }
@@ -253,7 +244,7 @@ internal sealed class FunctionConnections : IDisposable
             await DataSources.OpenAsync(connection, ct).ConfigureAwait(false);
             for (
                 var isNew = false;
-                NeedsRoundTrip(slot, connection)
+                NeedsRoundTrip(slot)
                     && !await TestAsync(slot, connection, isNew, ct).ConfigureAwait(false);
                 isNew = true
             )
@@ -278,23 +269,15 @@ internal sealed class FunctionConnections : IDisposable
         }
     }
 
-    private bool NeedsRoundTrip(ConnectionSlot slot, NpgsqlConnection connection)
-    {
-        if (!Marks.UsesSavepoints)
-        {
-            return (slot.NeedsTest ? null : Marks.HasInput(connection))
-                ?? !Node.Sources.Settings.Multiplexing;
-        }
-
-        // Another run of a step would use an attempt.
-        return slot.NeedsTest
-            || slot.IsCommitting
-            || slot.Step is not null
-            || (
-                slot.Run is { } run
-                && (Marks.NeedsLabel(run) || !PolicyOf(run.Call.Address).AllowsSavepoint)
-            );
-    }
+    // A step is always tested, because another run of it would use an attempt.
+    private bool NeedsRoundTrip(ConnectionSlot slot) =>
+        slot.NeedsTest
+        || slot.IsCommitting
+        || slot.Step is not null
+        || (
+            slot.Run is { } run
+            && (!Marks.HasLabelledPool || !PolicyOf(run.Call.Address).AllowsSavepoint)
+        );
 
     /// <summary>Returns false if a connection from the pool was dead.</summary>
     private async Task<bool> TestAsync(
@@ -307,7 +290,7 @@ internal sealed class FunctionConnections : IDisposable
         try
         {
             await using var probe = new NpgsqlCommand("SELECT", connection);
-            if (Marks.UsesSavepoints && slot.Isolation is { } isolation)
+            if (slot.Isolation is { } isolation)
             {
                 slot.ProcessId = HasProcesses ? connection.ProcessID : 0;
                 slot.Begun = await connection

@@ -15,9 +15,7 @@ namespace Waverless.Storage.Postgres.Sql;
 /// The database connection and transaction of an invocation. They are opened when the function
 /// requests the transaction, and closed with the service scope of the invocation.
 /// </summary>
-internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCompletion completion)
-    : RunDatabase(completion),
-        IDisposable
+internal sealed class FunctionDatabase(ApplicationDatabase database) : RunDatabase, IDisposable
 {
     private readonly Lock _lock = new();
     private FunctionTransaction? _transaction;
@@ -47,11 +45,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
     /// A workflow must know which of its steps hold connections before it starts another. A second user
     /// could run a statement between the opening and the transaction.
     /// </remarks>
-    public bool CanBeginLate =>
-        Context is { Behaviors.ConnectContextsLate: true, Call.Function.IsWorkflow: false }
-        && _connection is null;
-
-    public bool NeedsSharedSource => Context.Behaviors.RefuseOtherDataSources;
+    public bool CanBeginLate => !Context.Call.Function.IsWorkflow && _connection is null;
 
     public DataSources Sources => Connections.Node.Sources;
 
@@ -62,10 +56,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
     private FunctionConnections Connections => database.Connections;
 
     // Without a level, Npgsql would request READ COMMITTED instead of the database's default.
-    private IsolationLevel Isolation =>
-        Context.Behaviors.ReadCommittedSql
-            ? IsolationLevel.ReadCommitted
-            : Connections.Node.Server.Isolation;
+    private IsolationLevel Isolation => Connections.Node.Server.Isolation;
 
     private bool CanJoinGroup =>
         _beginning is null

@@ -12,7 +12,7 @@ using Waverless.Workflows;
 namespace Waverless.Storage.Postgres.Sql;
 
 /// <summary>Tracks the unsaved changes and the rollbacks of a run's contexts, in any database.</summary>
-internal abstract class RunDatabase(IContextCompletion completion) : ITransactionScope
+internal abstract class RunDatabase : ITransactionScope
 {
     /// <summary>Most rounds of saves, whose interceptors can make further changes.</summary>
     private const int SaveRoundsMax = 16;
@@ -39,15 +39,7 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
     public bool IsInFunction => _context is not null;
 
     /// <summary>Whether the function has ordinary contexts, as host code has.</summary>
-    public bool CommitsEachSave =>
-        Context is { Behaviors.JoinHostCode: true, Host: InvocationHost { Run.IsAtomic: false } };
-
-    public bool CompletesContexts => completion is SavedContexts;
-
-    /// <summary>Whether keys or messages would be committed despite a rollback or unsaved rows.</summary>
-    public bool IsTorn => WriteCount > 0 && (_rollback is not null || FindUnsaved() is not []);
-
-    public bool RefusesStaleEntities => Context.Behaviors.StrictBatches;
+    public bool CommitsEachSave => Context.Host is InvocationHost { Run.IsAtomic: false };
 
     public EventBatch? Batch => Context.Call.Batch;
 
@@ -77,8 +69,7 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
 
     protected virtual int QueuedCount => 0;
 
-    private bool NeedsCompletion =>
-        (_unsaved is not null || _rollback is not null) && completion.IsNeeded;
+    private bool NeedsCompletion => _unsaved is not null || _rollback is not null;
 
     private OpenSavepoints Savepoints => field ??= new();
 
@@ -193,8 +184,7 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
             OnRollback($"Keys or messages were written after the savepoint '{name}'.");
         }
 
-        completion.OnUndone(_unsaved);
-
+        _unsaved?.ForEach(changes => changes.OnUndone());
         return OnSavepoint(name);
     }
 
@@ -224,10 +214,10 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
     }
 
     public virtual ValueTask SaveAsync(bool isError, CancellationToken ct) =>
-        NeedsCompletion ? completion.CompleteAsync(this, Context.Address, isError, ct) : default;
+        NeedsCompletion ? SaveContextsAsync(isError, ct) : default;
 
     /// <summary>Saves the contexts, or fails the transaction after a rollback.</summary>
-    public async ValueTask SaveContextsAsync(bool isError, CancellationToken ct)
+    private async ValueTask SaveContextsAsync(bool isError, CancellationToken ct)
     {
         if (Savepoints.HasPartialSave)
         {

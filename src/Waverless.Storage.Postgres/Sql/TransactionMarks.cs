@@ -4,7 +4,6 @@ using System.Text.RegularExpressions;
 using Npgsql;
 using Waverless.Invocations;
 using Waverless.Locks;
-using Waverless.Storage.Postgres.Compatibility;
 using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Sql;
@@ -17,12 +16,12 @@ namespace Waverless.Storage.Postgres.Sql;
 /// Labels repeat, because <c>pg_stat_statements</c> keeps an entry for each. The server's process identifies
 /// a transaction, or behind a pooler the number of its slot. The node publishes these aliases with its waits.
 /// </remarks>
-/// <param name="name">The application name that begins each label. Null for no labels.</param>
+/// <param name="name">The application name that begins each label.</param>
 /// <param name="cluster">Distinguishes the clusters of one database.</param>
 /// <param name="node">Id of this node.</param>
 /// <param name="shares">The connections of the functions.</param>
 internal sealed partial class TransactionMarks(
-    string? name,
+    string name,
     long cluster,
     uint node,
     ConnectionShares shares
@@ -39,22 +38,14 @@ internal sealed partial class TransactionMarks(
 
     private static readonly Mark Unlabelled = new(null);
 
-    private readonly string? _name = name is null
-        ? null
-        : Special().Replace(name[..Math.Min(name.Length, NameLength)], "_");
+    private readonly string _name = Special()
+        .Replace(name[..Math.Min(name.Length, NameLength)], "_");
 
-    private bool _hasLabelledPool;
-
-    /// <summary>Whether the mark is a savepoint or costs a round trip, instead of being prepended.</summary>
-    public bool UsesSavepoints { get; init; }
-
-    public bool HasLabels => _name is not null;
+    /// <summary>Whether each connection of the pool has a label, so that a transaction needs none.</summary>
+    public bool HasLabelledPool { get; private set; }
 
     /// <summary>Precedes the node's id in each label of the cluster.</summary>
     public string Prefix { get; } = $" wv:{cluster:x}.";
-
-    /// <summary>False in the tests that use only the public members of Npgsql.</summary>
-    public bool SavesRoundTrips { get; set; } = true;
 
     // A process id is unique in the server, so its alias needs no boot id.
     private Mark OfProcesses => field ??= new($"{_name}{Prefix}{node}.0.p");
@@ -74,14 +65,7 @@ internal sealed partial class TransactionMarks(
 
     /// <summary>Labels the connections of the node's own pool, so that transactions need no label.</summary>
     public void LabelPool(DataSources sources) =>
-        _hasLabelledPool = HasLabels && sources.TryLabelFunctions(OfProcesses.Label!);
-
-    public bool NeedsLabel(InvocationRun run) =>
-        HasLabels && (!_hasLabelledPool || HasEarlierNode(run));
-
-    /// <summary>Returns whether an idle connection has received data. Null if that is unknown.</summary>
-    public bool? HasInput(NpgsqlConnection connection) =>
-        SavesRoundTrips ? PhysicalConnection.Of(connection)?.HasInput : null;
+        HasLabelledPool = sources.TryLabelFunctions(OfProcesses.Label!);
 
     /// <summary>Returns the statements that mark and label a transaction.</summary>
     public string SqlOf(ConnectionSlot slot) => Assign(slot).Sql;
@@ -94,8 +78,9 @@ internal sealed partial class TransactionMarks(
             return begun;
         }
 
-        var (transaction, mark) = (slot.Connection!.BeginTransaction(isolation), Assign(slot));
-        if (UsesSavepoints && slot.Step is null)
+        var transaction = slot.Connection!.BeginTransaction(isolation);
+        var mark = Assign(slot);
+        if (slot.Step is null)
         {
             // Npgsql sends a savepoint with the next statement.
             transaction.Save(Savepoint);
@@ -103,7 +88,8 @@ internal sealed partial class TransactionMarks(
         }
         else
         {
-            Prepend(slot, mark);
+            using var command = new NpgsqlCommand(mark.Sql, slot.Connection);
+            command.ExecuteNonQuery();
         }
 
         return transaction;
@@ -118,6 +104,8 @@ internal sealed partial class TransactionMarks(
         {
             "p" => ~(ulong)process.Id,
             ['s', .. var slot] => ~ParseHex(slot),
+
+            // A node of 1.4.0 names the run itself until it has read the versions of the other nodes.
             _ => ParseHex(run),
         }
             is { } id
@@ -129,32 +117,9 @@ internal sealed partial class TransactionMarks(
             ? value
             : null;
 
-    // Nodes of release 1.2 resolve no aliases, so they need the id of the run.
-    private static bool HasEarlierNode(InvocationRun run) =>
-        run.Commits.Contexts.Formats.FindBelow(FormatLevel.Mailbox) is not null;
-
-    private void Prepend(ConnectionSlot slot, Mark mark)
-    {
-        if (
-            SavesRoundTrips
-            && !UsesSavepoints
-            && PhysicalConnection.Of(slot.Connection!) is { } physical
-            && physical.TryPrepend(mark.Query, statements: mark.Label is null ? 1 : 2)
-        )
-        {
-            var responses = physical.PendingResponses;
-            slot.IsUnanswered = () => physical.PendingResponses >= responses;
-        }
-        else
-        {
-            using var command = new NpgsqlCommand(mark.Sql, slot.Connection);
-            command.ExecuteNonQuery();
-        }
-    }
-
     private Mark Assign(ConnectionSlot slot)
     {
-        var mark = HasLabels && slot.Run is { } run ? MarkOf(slot, run) : Unlabelled;
+        var mark = slot.Run is { } run ? MarkOf(slot, run) : Unlabelled;
         slot.Label = mark.Label;
         return mark;
     }
@@ -162,16 +127,11 @@ internal sealed partial class TransactionMarks(
     private Mark MarkOf(ConnectionSlot slot, InvocationRun run)
     {
         var waits = run.Contention;
-        Mark Create(string id) => new($"{_name}{Prefix}{node}.{waits.BootId:x}.{id}");
-
-        if (HasEarlierNode(run))
-        {
-            return Create($"{slot.Holder?.Id ?? waits.NewWaiterId():x}");
-        }
-
         waits.Deadlocks.ReadAliases ??= ReadAliases;
         slot.AliasNumber = ~waits.NewWaiterId();
-        return slot.ProcessId == 0 ? Create($"s{slot.Number:x}") : OfProcesses;
+        return slot.ProcessId == 0
+            ? new($"{_name}{Prefix}{node}.{waits.BootId:x}.s{slot.Number:x}")
+            : OfProcesses;
     }
 
     private IEnumerable<LockWait> ReadAliases()
@@ -200,7 +160,5 @@ internal sealed partial class TransactionMarks(
         public string Sql =>
             "SET LOCAL waverless.function = 'on'"
             + (label is null ? "" : $"; SET LOCAL application_name = '{label}'");
-
-        public byte[] Query => field ??= PhysicalConnection.Encode(Sql);
     }
 }

@@ -28,7 +28,7 @@ internal sealed record EntityTable(
     /// <summary>Whether the rows contain the names of enums instead of their numbers.</summary>
     public bool HasEnumNames { get; init; }
 
-    /// <summary>The pattern in the registry. Earlier releases refuse a table with enum names.</summary>
+    /// <summary>The pattern in the registry. It differs for a table with enum names.</summary>
     public string RegisteredPattern => Kind.Pattern.Text + (HasEnumNames ? " (enum names)" : "");
 
     public static EntityTable Of<T>(string app, string? table)

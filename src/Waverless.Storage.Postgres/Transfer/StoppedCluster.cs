@@ -7,16 +7,13 @@ using Waverless.Storage.Postgres.Database;
 namespace Waverless.Storage.Postgres.Transfer;
 
 /// <summary>The database of a cluster whose hosts are stopped.</summary>
-internal sealed class StoppedCluster(PostgresConnections connections, ClusterTables tables)
-    : IAsyncDisposable
+internal sealed class StoppedCluster(PostgresConnections connections) : IAsyncDisposable
 {
     private const string CountRunning = """
         SELECT count(*) FROM wv_node WHERE present AND seen > now() - interval '10 seconds'
         """;
 
     public PostgresConnections Connections => connections;
-
-    public ClusterTables Tables => tables;
 
     /// <summary>
     /// Opens the database and checks that no host uses it. A host that was killed counts as running
@@ -78,12 +75,7 @@ internal sealed class StoppedCluster(PostgresConnections connections, ClusterTab
         CancellationToken ct
     )
     {
-        var connections = await ClusterTables.ConnectAsync(
-            sources,
-            schema: null,
-            new() { RefuseClusterAliases = true },
-            ct
-        );
+        var connections = await ClusterTables.ConnectAsync(sources, schema: null, ct);
         if (!mayCreate && !await ClusterTables.ExistAsync(connections, ct))
         {
             throw new StorageException(
@@ -94,8 +86,8 @@ internal sealed class StoppedCluster(PostgresConnections connections, ClusterTab
             );
         }
 
-        var tables = await ClusterTables.OpenAsync(connections, name: null, isRestored: false, ct);
-        var cluster = new StoppedCluster(connections, tables);
+        await ClusterTables.OpenAsync(connections, name: null, isRestored: false, ct);
+        var cluster = new StoppedCluster(connections);
         return await cluster.CountAsync(CountRunning, ct) is > 0 and var running
             ? throw new StorageException(
                 StorageError.Failed,

@@ -193,8 +193,7 @@ internal static class StoreDetachment
         var log = new PostgresLog(
             cluster.Connections,
             resolver,
-            new NodeId(Self),
-            cluster.Tables.Format
+            new NodeId(Self)
         );
         int[] shards = [.. Enumerable.Range(0, IClusterRegistry.ShardCount)];
         var all = await log.FindAsync(shards, ct);

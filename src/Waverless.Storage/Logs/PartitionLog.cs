@@ -43,8 +43,8 @@ internal sealed class PartitionLog : ICommitLog
     /// <summary>State of the partition in the shared log when this node opened the partition.</summary>
     public LogHead Head => _head;
 
-    /// <inheritdoc cref="IStagingLog.CanStage"/>
-    public bool CanStage => _source.Log is IStagingLog { CanStage: true };
+    /// <summary>Whether the transactions of several functions can commit at once.</summary>
+    public bool CanStage => _source.Log is IStagingLog;
 
     /// <summary>First ticket of this epoch. Late transactions of earlier owners have other tickets.</summary>
     public long FirstTicket => (_head.Epoch & 0x3FFFFF) << 40;

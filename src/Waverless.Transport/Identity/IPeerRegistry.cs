@@ -11,13 +11,7 @@ internal interface IPeerRegistry
     /// <summary>Returns whether a node is registered with a certificate.</summary>
     /// <param name="node">The node that the certificate names.</param>
     /// <param name="certificate">Certificate whose private key the node has proved to have.</param>
-    /// <param name="isSigned">Returns whether this node's authority has signed the certificate.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="Wires.WireException">The registry cannot be read.</exception>
-    ValueTask<bool> ContainsAsync(
-        NodeId node,
-        X509Certificate2 certificate,
-        Func<bool> isSigned,
-        CancellationToken ct
-    );
+    ValueTask<bool> ContainsAsync(NodeId node, X509Certificate2 certificate, CancellationToken ct);
 }

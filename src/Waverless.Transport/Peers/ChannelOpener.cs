@@ -36,7 +36,7 @@ internal sealed class ChannelOpener(
         {
             channel = await wire.OpenAsync(patience.Token);
             channel.Traffic = node.Traffic;
-            await Handshake.CheckRegisteredAsync(channel, node, isServer: true, patience.Token);
+            await Handshake.CheckRegisteredAsync(channel, node, patience.Token);
             var hello = new Hello
             {
                 VersionMin = ProtocolVersion.Supported.Min,

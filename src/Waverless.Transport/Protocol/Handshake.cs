@@ -81,7 +81,7 @@ internal static class Handshake
                 ? Parse(Hello.Parser, header)
                 : throw Malformed($"unexpected frame {type} before the handshake");
         Check(hello, channel.Peer, node);
-        await CheckRegisteredAsync(channel, node, isServer: false, ct);
+        await CheckRegisteredAsync(channel, node, ct);
         return hello;
     }
 
@@ -92,20 +92,15 @@ internal static class Handshake
     public static async ValueTask CheckRegisteredAsync(
         WireChannel channel,
         TransportNode node,
-        bool isServer,
         CancellationToken ct
     )
     {
-        var identity = node.Options.Identity.Current;
-        if (identity.Registry is not { } registry)
+        if (node.Options.Identity.Current.Registry is not { } registry)
         {
             return;
         }
 
-        var (certificate, now) = (channel.Certificate!, node.Options.Time.GetUtcNow());
-        bool IsSigned() =>
-            CertificateCheck.ValidateChain(certificate, identity, isServer, now).Length == 0;
-        if (!await registry.ContainsAsync(channel.Peer, certificate, IsSigned, ct))
+        if (!await registry.ContainsAsync(channel.Peer, channel.Certificate!, ct))
         {
             throw new WireException(
                 TransportErrorCode.NotTrusted,

@@ -73,7 +73,6 @@ internal sealed class CrashNodeProcess : IAsyncDisposable
                 .. new[] { "--data", DataOf(folder) },
                 .. new[] { "--backups", Path.Combine(folder, "backups") },
                 .. new[] { "--durability", durability },
-                TestLevel.Argument,
                 .. arguments,
             ],
             environment

@@ -45,12 +45,10 @@ public sealed class BatchIsolationTests
     }
 
     [FullRunTheory]
-    [InlineData("1.3", true, 1, new[] { 0, 10, 20 })]
-    [InlineData("1.3", false, 4, new[] { 0, 0, 10, 20 })]
-    [InlineData("1.2", false, 1, new[] { 0, 0, 0 })]
+    [InlineData(true, 1, new[] { 0, 10, 20 })]
+    [InlineData(false, 4, new[] { 0, 0, 10, 20 })]
     [ExpectsLog(Faults.Functions, LogId.BatchFailed)]
-    public async Task After_a_call_outdated_entities_fail_the_batch_from_level_1_3(
-        string level,
+    public async Task After_a_call_outdated_entities_fail_the_batch(
         bool clears,
         int runs,
         int[] values
@@ -64,7 +62,6 @@ public sealed class BatchIsolationTests
         var (calls, seen) = (0, new List<int>());
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .UseDefaults(level)
                 .UsePostgres(database)
                 .AddFunction("shop/count", () => $"{++calls}", f => f.Rpc())
                 .AddFunction(

@@ -45,14 +45,13 @@ public sealed class BatchOracleTests
     private readonly ConcurrentQueue<string> _mails = new();
 
     [FullRunTheory]
-    [InlineData("1.3", true)]
-    [InlineData("1.2", false)]
+    [InlineData(true)]
+    [InlineData(false)]
     public async Task A_batch_leaves_the_keys_rows_messages_and_dead_letters_of_single_runs(
-        string level,
         bool hasMiddleware
     )
     {
-        await using var host = await StartAsync(level, hasMiddleware);
+        await using var host = await StartAsync(hasMiddleware);
         var differences = new List<string>();
         foreach (var seed in TestSeed.Range(DeepRun.Choose(2, 36)))
         {
@@ -73,7 +72,7 @@ public sealed class BatchOracleTests
                     .Select(_ =>
                         random.GetItems(Plain, 3).Concat(rare.Where(_ => random.Next(2) == 0))
                     )
-                    .Select(acts => acts.Distinct().Except(Excluded(shape, level)).ToArray());
+                    .Select(acts => acts.Distinct().Except(Excluded(shape)).ToArray());
                 await SendAsync(host, shape, seed, [.. events], isOrdered: random.Next(2) == 0);
             }
 
@@ -99,60 +98,13 @@ public sealed class BatchOracleTests
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
 
-    [DeepRunTheory]
-    [InlineData("1.3", false)]
-    [InlineData("1.2", true)]
-    [InlineData("1.1", false)]
-    public Task A_batch_equals_single_runs_with_the_other_settings(
-        string level,
-        bool hasMiddleware
-    ) =>
-        A_batch_leaves_the_keys_rows_messages_and_dead_letters_of_single_runs(level, hasMiddleware);
-
-    [FullRunFact]
-    public async Task Below_1_3_events_with_their_own_scopes_and_saves_share_one_transaction()
-    {
-        await using var host = await StartAsync("1.2", hasMiddleware: false);
-
-        await SendAsync(
-            host,
-            "delegate",
-            0,
-            [
-                [Act.Count],
-                [Act.Insert, Act.Add],
-                [],
-                [Act.Add, Act.Insert],
-                [Act.Add],
-            ],
-            isOrdered: false
-        );
-        await host.AdvanceAsync(TimeSpan.FromSeconds(1));
-
-        // EF Core saves in subtransactions, but each statement has the start time of the transaction.
-        Assert.Equal(
-            "1 1 2 3 4 in 1",
-            await SqlDatabase.RunAsync(
-                _database,
-                """
-                SELECT string_agg("Value"::text, ' ' ORDER BY "Value") || ' in ' || count(DISTINCT began)
-                FROM "Notes" WHERE "Run" = 'delegate-batch-0'
-                """
-            )
-        );
-    }
-
     /// <summary>Returns the actions that a function cannot use, or that apply to its whole batch.</summary>
-    private static Act[] Excluded(string shape, string level) =>
-        (shape, level) switch
+    private static Act[] Excluded(string shape) =>
+        shape switch
         {
-            // A test host has no SQL at this level.
-            (_, "1.1") => [.. Excluded(shape, "1.2"), .. Excluded("immediate", "1.2")],
-            ("immediate", _) => [Act.Insert, Act.Add, Act.UpdateAndRead, Act.BreakSql],
-            ("loop", "1.3") => [Act.Wait],
-            ("list", "1.3") => [Act.Wait, Act.Skip, Act.UseService],
-            ("list" or "loop", _) => [.. Excluded("list", "1.3"), Act.Call, Act.Trigger],
-            ("context" or "first", not "1.3") => [Act.Wait, Act.Call],
+            "immediate" => [Act.Insert, Act.Add, Act.UpdateAndRead, Act.BreakSql],
+            "loop" => [Act.Wait],
+            "list" => [Act.Wait, Act.Skip, Act.UseService],
             _ => [],
         };
 
@@ -239,13 +191,12 @@ public sealed class BatchOracleTests
             );
     }
 
-    private async Task<WaverlessTestHost> StartAsync(string level, bool hasMiddleware)
+    private async Task<WaverlessTestHost> StartAsync(bool hasMiddleware)
     {
         await SqlDatabase.RunAsync(_database, NotesDb.Table);
         return await WaverlessTestHost.StartAsync(waverless =>
         {
             waverless
-                .UseDefaults(level)
                 .UsePostgres(_database)
                 .AddWorkFunctions()
                 .AddFunction(

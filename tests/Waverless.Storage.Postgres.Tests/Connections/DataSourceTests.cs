@@ -177,7 +177,7 @@ public sealed class DataSourceTests
         await using (var host = await PostgresHost.StartAsync(_database, w => w.AddSqlFunction()))
         {
             using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
-            await host.Store("shop").SetTextAsync("tea", "1", Ct);
+            await host.Store("shop").OutsideTransaction().SetTextAsync("tea", "1", Ct);
             await host.SqlAsync("SELECT 1");
         }
 
@@ -287,8 +287,7 @@ public sealed class DataSourceTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.PostgresSettingUnknown)]
-    public async Task Settings_are_read_from_configuration_and_an_unknown_key_is_logged()
+    public async Task Settings_are_read_from_configuration_and_an_unknown_key_stops_the_start()
     {
         var schema = SharedServer.NewName();
         var configuration = new ConfigurationBuilder()
@@ -297,18 +296,18 @@ public sealed class DataSourceTests
                 {
                     ["Waverless:Postgres:ConnectionString"] = _database,
                     ["Waverless:Postgres:Schema"] = schema,
-                    ["Waverless:Postgres:Adress"] = "x",
                 }
             )
             .Build();
-        await using var host = await PostgresHost.StartAsync(w =>
-            w.UsePostgres().Services.AddSingleton<IConfiguration>(configuration)
-        );
+        await (await StartAsync()).DisposeAsync();
         Assert.Equal(1, await SqlDatabase.CountAsync(_database, $"{schema}.wv_node"));
-        Assert.Contains(
-            host.Log,
-            line => line.Contains("Did you mean 'Address'?", StringComparison.Ordinal)
-        );
+
+        configuration["Waverless:Postgres:Adress"] = "x";
+        var refusal = await Assert.ThrowsAsync<OptionsValidationException>(StartAsync);
+        Assert.Contains("Did you mean 'Address'?", refusal.Message, StringComparison.Ordinal);
+
+        Task<PostgresHost> StartAsync() =>
+            PostgresHost.StartAsync(w => w.UsePostgres().Services.AddSingleton<IConfiguration>(configuration));
     }
 
     [Theory]

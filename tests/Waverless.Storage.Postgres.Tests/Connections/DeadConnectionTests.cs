@@ -3,7 +3,6 @@ using Npgsql;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
-using Waverless.Storage.Postgres.Sql;
 using Waverless.Workflows;
 
 namespace Waverless.Storage.Postgres.Connections;
@@ -14,14 +13,9 @@ public sealed class DeadConnectionTests
 
     [FullRunTheory]
     [ExpectsLog(LogId.StepRetried)]
-    [InlineData(true, true)]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    [InlineData(false, false)]
-    public async Task A_connection_that_has_died_in_the_pool_costs_no_request(
-        bool isClosed,
-        bool savesRoundTrips
-    )
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_connection_that_has_died_in_the_pool_costs_no_request(bool isClosed)
     {
         Requires.Unix("the socket of the server");
         var (database, name, runs) = (SharedServer.NewSchema(), SharedServer.NewName(), 0);
@@ -45,12 +39,11 @@ public sealed class DeadConnectionTests
                         f => f.Retry(attempts: 1)
                     )
         );
-        MarksOf(host).SavesRoundTrips = savesRoundTrips;
         await host.TextOfAsync("shop/add");
 
         await BreakAsync();
         await host.TextOfAsync("shop/add");
-        Assert.Equal(isClosed || !savesRoundTrips ? 2 : 3, runs);
+        Assert.Equal(3, runs);
 
         await BreakAsync();
         await host.TextOfAsync("shop/idle");
@@ -86,19 +79,15 @@ public sealed class DeadConnectionTests
                 database,
                 $"""
                 SELECT count(pg_terminate_backend(pid, 60000)) FROM pg_stat_activity
-                WHERE application_name = '{name}' AND {isClosed}
+                WHERE split_part(application_name, ' ', 1) = '{name}' AND {isClosed}
                 """
             );
         }
     }
 
-    [FullRunTheory]
+    [FullRunFact]
     [ExpectsLog(LogId.FunctionThrew, LogId.StepRetried, LogId.WorkflowFailed)]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_first_statement_that_always_breaks_its_connection_fails(
-        bool savesRoundTrips
-    )
+    public async Task A_first_statement_that_always_breaks_its_connection_fails()
     {
         Requires.Unix("the socket of the server");
         var (pools, runs, database) = (0, 0, SharedServer.NewSchema());
@@ -127,13 +116,12 @@ public sealed class DeadConnectionTests
                     f => f.Retry(attempts: 1)
                 )
         );
-        MarksOf(host).SavesRoundTrips = savesRoundTrips;
 
         Assert.Equal(InvocationStatus.Unavailable, (await host.CallAsync("shop/break")).Status);
         var workflows = host.Services.GetRequiredService<IWorkflows>();
         var id = await workflows.StartAsync("shop/flow", ct: Ct);
         Assert.NotNull((await workflows.WaitAsync("shop/flow", id, Ct))!.Error);
-        Assert.Equal(savesRoundTrips ? 4 : 2, runs);
+        Assert.Equal(2, runs);
 
         Task<string> BreakAsync(NpgsqlTransaction sql)
         {
@@ -210,7 +198,4 @@ public sealed class DeadConnectionTests
 
         Assert.Equal(InvocationStatus.Unavailable, (await host.CallAsync("shop/idle")).Status);
     }
-
-    private static TransactionMarks MarksOf(PostgresHost host) =>
-        host.Services.GetRequiredService<ApplicationDatabase>().Connections.Marks;
 }

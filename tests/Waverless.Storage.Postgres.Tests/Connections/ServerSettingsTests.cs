@@ -26,17 +26,6 @@ public sealed class ServerSettingsTests
         Assert.Equal(24, await SqlDatabase.CountAsync(database, "orders"));
     }
 
-    [Fact]
-    public async Task ReadCommittedSql_overrides_the_default_isolation()
-    {
-        var role = await NewSuperuserAsync("default_transaction_isolation = 'serializable'");
-        await using var host = await PostgresHost.StartAsync(
-            $"{SharedServer.NewSchema()};Username={role}",
-            w => w.Configure(o => o.Compatibility.ReadCommittedSql = true).AddSqlFunction()
-        );
-        Assert.Equal("read committed", await host.SqlAsync("SHOW transaction_isolation"));
-    }
-
     [FullRunTheory]
     [InlineData("SET LOCAL ROLE pg_monitor")]
     [InlineData("SET ROLE pg_monitor")]

@@ -48,7 +48,6 @@ public sealed class FailureHistoryTests
     }
 
     [FullRunFact]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task An_erasure_leaves_only_the_metadata_of_stored_failures()
     {
         const string Marked = $"{Rows} AND value LIKE '%marker%'";

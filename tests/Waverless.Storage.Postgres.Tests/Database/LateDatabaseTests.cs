@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.EntityFrameworkCore;
@@ -24,13 +23,11 @@ public sealed class LateDatabaseTests : IDisposable
     private readonly string _database =
         $"{SharedServer.Server.ConnectionString};Database={SharedServer.NewName()}";
 
-    [Theory]
-    [InlineData("1.1")]
-    [InlineData("1.3")]
-    public async Task Resolving_public_and_hosted_services_does_not_connect(string level)
+    [Fact]
+    public async Task Resolving_public_and_hosted_services_does_not_connect()
     {
         var builder = CreateWeb();
-        AddNode(builder.Services, level);
+        AddNode(builder.Services);
         await using var app = builder.Build();
         app.MapWaverless();
         await using var scope = app.Services.CreateAsyncScope();
@@ -57,7 +54,7 @@ public sealed class LateDatabaseTests : IDisposable
     public async Task Startup_code_can_send_once_it_has_created_the_database()
     {
         var builder = CreateWeb();
-        AddNode(builder.Services, "1.2");
+        AddNode(builder.Services);
         await using var app = builder.Build();
         var jobs = app.Services.GetRequiredService<IJobs>();
         var invoker = app.Services.GetRequiredService<IFunctionInvoker>();
@@ -81,15 +78,8 @@ public sealed class LateDatabaseTests : IDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         AddStep(builder.Services, RecreateAsync);
-        AddNode(builder.Services, "1.2");
-        AddStep(
-            builder.Services,
-            services =>
-            {
-                Assert.True(services.GetRequiredService<Node>().IsReady);
-                return SeedAsync(services);
-            }
-        );
+        AddNode(builder.Services);
+        AddStep(builder.Services, SeedAsync);
         using var host = builder.Build();
 
         await host.StartAsync();
@@ -102,7 +92,7 @@ public sealed class LateDatabaseTests : IDisposable
     public async Task A_later_hosted_service_can_create_and_seed_the_database()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        AddNode(builder.Services, "1.3");
+        AddNode(builder.Services);
         AddStep(builder.Services, RecreateAsync);
         AddStep(
             builder.Services,
@@ -125,7 +115,7 @@ public sealed class LateDatabaseTests : IDisposable
     public async Task An_unused_node_is_ready_before_the_web_server_listens()
     {
         var (builder, wasReady) = (CreateWeb(), false);
-        AddNode(builder.Services, "1.3");
+        AddNode(builder.Services);
         AddStep(builder.Services, RecreateAsync);
         await using var app = builder.Build();
         app.MapWaverless();
@@ -142,7 +132,7 @@ public sealed class LateDatabaseTests : IDisposable
     public async Task A_database_that_stays_missing_fails_the_start() =>
         Assert.Contains(
             "CREATE DATABASE",
-            await PostgresHost.RefusalAsync(waverless => AddNode(waverless.Services, "1.3")),
+            await PostgresHost.RefusalAsync(waverless => AddNode(waverless.Services)),
             StringComparison.Ordinal
         );
 
@@ -150,7 +140,7 @@ public sealed class LateDatabaseTests : IDisposable
     public async Task A_test_host_keeps_working_when_a_suite_recreates_the_database()
     {
         var builder = CreateWeb();
-        AddNode(builder.Services, "1.3");
+        AddNode(builder.Services);
         builder.Services.AddWaverlessIntegrationTesting();
         await using var app = builder.Build();
         await app.StartAsync();
@@ -178,7 +168,7 @@ public sealed class LateDatabaseTests : IDisposable
     {
         var services = new ServiceCollection().AddSingleton<Batcher>();
         services.AddSingleton(_ => NpgsqlDataSource.Create(_database));
-        AddNode(services, "1.2");
+        AddNode(services);
         var provider = services.BuildServiceProvider();
         var batcher = provider.GetRequiredService<Batcher>();
         await RecreateAsync(provider);
@@ -189,24 +179,6 @@ public sealed class LateDatabaseTests : IDisposable
 
         Assert.Equal(2, batcher.Flushes);
         Assert.False(node.IsReady);
-    }
-
-    [FullRunFact]
-    public async Task At_level_1_2_the_export_includes_the_spans_of_startup_code()
-    {
-        using var source = new ActivitySource(SharedServer.NewName());
-        await using var collector = CreateWeb().Build();
-        await collector.StartAsync();
-        var builder = CreateWeb();
-        builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] = collector.Urls.Single();
-        builder.Configuration["OTEL_EXPORTER_OTLP_PROTOCOL"] = "http/protobuf";
-        builder.Configuration["Waverless:Telemetry:Sources:0"] = source.Name;
-        AddNode(builder.Services, "1.2");
-        await using var app = builder.Build();
-
-        app.MapWaverless();
-
-        Assert.True(source.HasListeners());
     }
 
     public void Dispose()
@@ -249,11 +221,10 @@ public sealed class LateDatabaseTests : IDisposable
                 is [{ HasEnded: true, Error: null }]
         );
 
-    private void AddNode(IServiceCollection services, string level) =>
+    private void AddNode(IServiceCollection services) =>
         services
             .AddWaverless(waverless =>
                 waverless
-                    .UseDefaults(level)
                     .UsePostgres(_database)
                     .AddFunction("shop/ping", () => "pong")
                     .AddFunction("shop/mail", (string text) => text, f => f.OnMessage())

@@ -71,7 +71,6 @@ public sealed class LostTablesTests
             database,
             waverless =>
                 waverless
-                    .UseDefaults("1.3")
                     // The event of a lost commit would delay the stop.
                     .Configure(options => options.DrainTimeout = TimeSpan.FromMilliseconds(1))
                     .AddFunction("used/run", (string text) => text, f => f.OnMessage())

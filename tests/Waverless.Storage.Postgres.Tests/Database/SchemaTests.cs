@@ -226,25 +226,40 @@ public sealed class SchemaTests
         Assert.Equal("shop", await SqlDatabase.RunAsync(database, "SELECT name FROM wv_cluster"));
     }
 
-    [Fact, ExpectsLog(LogId.TrapMet)]
-    public async Task A_host_of_format_1_keeps_its_cluster_with_another_name_and_a_missing_schema()
+    [Fact]
+    public async Task Another_cluster_name_is_rejected_before_tables_of_format_1_are_converted()
+    {
+        var database = SharedServer.NewSchema();
+        await WriteAsync(database);
+        await FormatTests.MakeFirstFormatAsync(database);
+
+        Assert.Contains(
+            "set 'Waverless:ClusterName' to 'waverless'",
+            await PostgresHost.RefusalAsync(Named(database, "renamed")),
+            StringComparison.Ordinal
+        );
+        Assert.Equal(1, await SqlDatabase.RunAsync(database, "SELECT format FROM wv_cluster"));
+    }
+
+    [Fact]
+    public async Task Stored_aliases_of_a_name_and_of_a_missing_schema_lead_to_their_cluster()
     {
         var schema = SharedServer.NewName();
+        var missing = SharedServer.NewName();
         await WriteAsync(PathOf(schema));
         await FormatTests.MakeFirstFormatAsync(PathOf(schema));
-        var configure = Named(PathOf($"{SharedServer.NewName()},{schema}"), "renamed");
-        await using (var host = await PostgresHost.StartAsync(configure))
-        {
-            Assert.Equal("3", await host.Store("shop").GetTextAsync("tea", Ct));
-        }
-
         await SqlDatabase.RunAsync(
             PathOf(schema),
-            "UPDATE wv_cluster SET format = 3, authority = ''"
+            $"INSERT INTO wv_record VALUES (0, 'alias/name/renamed', ''), (0, 'alias/schema/{missing}', '')"
         );
-        await using (var later = await PostgresHost.StartAsync(w => configure(w)))
+
+        // The first start converts the tables.
+        for (var start = 0; start < 2; start++)
         {
-            Assert.Equal("3", await later.Store("shop").GetTextAsync("tea", Ct));
+            await using var host = await PostgresHost.StartAsync(
+                Named(PathOf($"{missing},{schema}"), "renamed")
+            );
+            Assert.Equal("3", await host.Store("shop").GetTextAsync("tea", Ct));
         }
 
         await WaverlessPostgres.MarkRestoredAsync(PathOf(schema), Ct);
@@ -257,16 +272,19 @@ public sealed class SchemaTests
         );
     }
 
-    [Fact, ExpectsLog(LogId.TrapMet)]
-    public async Task A_role_that_cannot_create_a_missing_schema_uses_the_next()
+    [Fact]
+    public async Task A_role_that_cannot_create_a_missing_schema_is_rejected_instead_of_using_the_next()
     {
-        var (role, schema) = (await SharedServer.NewRoleAsync(), SharedServer.NewName());
+        var role = await SharedServer.NewRoleAsync();
+        var schema = SharedServer.NewName();
         await SqlDatabase.RunAsync(PathOf(schema), $"CREATE SCHEMA {schema} AUTHORIZATION {role}");
         var database = $"{PathOf($"{SharedServer.NewName()},{schema}")};Username={role}";
-        await WriteAsync(database);
 
-        await using var host = await PostgresHost.StartAsync(database);
-        Assert.Equal("3", await host.Store("shop").GetTextAsync("tea", Ct));
+        Assert.Contains(
+            "set 'Waverless:Postgres:Schema' to a schema that the role owns",
+            await PostgresHost.RefusalAsync(w => w.UsePostgres(database)),
+            StringComparison.Ordinal
+        );
     }
 
     private static Action<IWaverlessBuilder> Named(string database, string name) =>

@@ -22,17 +22,14 @@ public sealed class AppliedSettingTests : IAsyncDisposable
     private Func<FunctionContext, Task> _run = _ => Task.CompletedTask;
     private IHost? _host;
 
-    public static TheoryData<string?> Levels => [(string?)null, "1.2", "1.3"];
-
     public async ValueTask DisposeAsync()
     {
         await (_host?.StopAsync() ?? Task.CompletedTask);
         _host?.Dispose();
     }
 
-    [Theory]
-    [MemberData(nameof(Levels))]
-    public async Task A_context_joins_with_each_setting_that_can_be_applied(string? level)
+    [Fact]
+    public async Task A_context_joins_with_each_setting_that_can_be_applied()
     {
         string[] settings =
         [
@@ -48,7 +45,7 @@ public sealed class AppliedSettingTests : IAsyncDisposable
             "Options=-c synchronous_commit=off -c temp_buffers=9MB",
             "Options=-c synchronous_commit=local",
         ];
-        await StartAsync(level);
+        await StartAsync();
         foreach (var setting in settings)
         {
             _configure = options => options.UseNpgsql($"{_database};{setting};Pooling=false");
@@ -76,14 +73,11 @@ public sealed class AppliedSettingTests : IAsyncDisposable
         await AssertEqualSessionsAsync();
     }
 
-    [Theory]
-    [MemberData(nameof(Levels))]
+    [Fact]
     [ExpectsLog(EfLogId.SaveFailed, EfLogId.CommandFailed)]
-    public async Task Parameters_reach_neither_other_SQL_nor_the_commit_nor_the_next_function(
-        string? level
-    )
+    public async Task Parameters_reach_neither_other_SQL_nor_the_commit_nor_the_next_function()
     {
-        await StartAsync(level);
+        await StartAsync();
         await using var admin = NpgsqlDataSource.Create(_database);
         await admin
             .CreateCommand(
@@ -157,12 +151,13 @@ public sealed class AppliedSettingTests : IAsyncDisposable
     }
 
     [Fact]
+    [ExpectsLog(EfLogId.CommandFailed)]
     public async Task The_function_can_set_its_isolation_level_through_a_context_with_parameters()
     {
-        await StartAsync("1.2");
+        await StartAsync();
         _configure = options => options.UseNpgsql($"{_database};{Chatham}");
 
-        // The first use compares the connections, with a query.
+        // The first use compares the connections, with a query. The savepoint rejects the statement once.
         await RunAsync(function => ReadAsync(function.Services.GetRequiredService<OrderDb>()));
         await RunAsync(function =>
             function
@@ -174,7 +169,7 @@ public sealed class AppliedSettingTests : IAsyncDisposable
     [Fact]
     public async Task A_value_that_the_function_sets_overrides_the_connection_string()
     {
-        await StartAsync("1.3");
+        await StartAsync();
         _configure = options => options.UseNpgsql($"{_database};{Chatham}");
 
         await RunAsync(async function =>
@@ -192,7 +187,7 @@ public sealed class AppliedSettingTests : IAsyncDisposable
     [InlineData("Pacific/Chatham")]
     public async Task A_rollback_of_the_functions_value_restores_that_of_the_context(string zone)
     {
-        await StartAsync("1.3");
+        await StartAsync();
         _configure = options => options.UseNpgsql($"{_database};{Chatham}");
 
         await RunAsync(async function =>
@@ -216,7 +211,7 @@ public sealed class AppliedSettingTests : IAsyncDisposable
     [FullRunFact]
     public async Task A_data_source_joins_while_other_code_uses_its_connections()
     {
-        await StartAsync("1.3");
+        await StartAsync();
         for (var round = 0; round < 5; round++)
         {
             await using var source = NpgsqlDataSource.Create($"{_database};Maximum Pool Size=3");
@@ -245,7 +240,7 @@ public sealed class AppliedSettingTests : IAsyncDisposable
         int expected
     )
     {
-        await StartAsync("1.3");
+        await StartAsync();
         _configure = options =>
             options.UseNpgsql(
                 $"{_database};Command Timeout=120",
@@ -264,7 +259,7 @@ public sealed class AppliedSettingTests : IAsyncDisposable
     [Fact]
     public async Task A_context_whose_model_needs_its_data_source_or_its_bytes_is_refused()
     {
-        await StartAsync("1.3");
+        await StartAsync();
         await using var source = new NpgsqlDataSourceBuilder(_database).EnableDynamicJson().Build();
 
         await AssertRefusedAsync(
@@ -299,7 +294,7 @@ public sealed class AppliedSettingTests : IAsyncDisposable
     [ExpectsLog(EfLogId.CommandFailed)]
     public async Task A_parameter_that_needs_the_JSON_options_of_another_data_source_is_refused()
     {
-        await StartAsync("1.3");
+        await StartAsync();
         await using var source = new NpgsqlDataSourceBuilder(_database).EnableDynamicJson().Build();
         _configure = options => options.UseNpgsql(source);
         var row = new Row { Id = 1 };
@@ -354,13 +349,13 @@ public sealed class AppliedSettingTests : IAsyncDisposable
         );
     }
 
-    private Task StartAsync(string? level)
+    private Task StartAsync()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddWaverlessDbContext<OrderDb>((_, options) => _configure(options));
         builder.Services.AddWaverlessDbContext<ProfileDb>((_, options) => _configure(options));
         builder.Services.AddWaverless(waverless =>
-            (level is null ? waverless : waverless.UseDefaults(level))
+            waverless
                 .UsePostgres(_database)
                 .AddFunction("shop/run", (FunctionContext context) => _run(context), f => f.Rpc())
         );

@@ -74,25 +74,6 @@ public sealed class CompletedContextTests : IDisposable
     }
 
     [Theory]
-    [InlineData("unsaved", "|1")]
-    [InlineData("rollback", "|1")]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task Without_the_defaults_the_mail_lacks_its_row(string how, string expected)
-    {
-        await using var host = await _shop.StartAsync(w =>
-            AddOrders(
-                w.Configure(o => (o.Defaults, o.Compatibility.JoinServices) = (null, true)),
-                how
-            )
-        );
-
-        await host.Store("shop").EnqueueTextAsync("order", "");
-        await host.RunUntilIdleAsync();
-
-        Assert.Equal(expected, await _shop.ReadAsync());
-    }
-
-    [Theory]
     [InlineData(true, 409)]
     [InlineData(false, 200)]
     public async Task A_rollback_keeps_an_error_response_or_that_of_a_reader(

@@ -52,7 +52,7 @@ public sealed class ConnectionSettingTests : IAsyncDisposable
     public async Task Random_settings_apply_in_a_function_or_are_refused_by_name()
     {
         var random = new Random(7);
-        await StartAsync("1.2", waverless => waverless.UsePostgres(_database));
+        await StartAsync(waverless => waverless.UsePostgres(_database));
         foreach (var (setting, name) in Lost)
         {
             var text =
@@ -66,15 +66,13 @@ public sealed class ConnectionSettingTests : IAsyncDisposable
         }
     }
 
-    [Theory]
-    [InlineData("1.2")]
-    [InlineData("1.3")]
-    public async Task The_code_of_another_data_source_is_not_skipped(string level)
+    [Fact]
+    public async Task The_code_of_another_data_source_is_not_skipped()
     {
         await using var plain = NpgsqlDataSource.Create(_database);
         await using var withRole = Create("", $"SET ROLE {Role}");
         await using var withTenant = Create("No Reset On Close=true", "SET app.tenant = 'a'");
-        await StartAsync(level, waverless => waverless.UsePostgres(_database));
+        await StartAsync(waverless => waverless.UsePostgres(_database));
 
         _configure = options => options.UseNpgsql(plain);
         Assert.Equal(await ReadOutsideAsync(), await ReadInsideAsync());
@@ -94,7 +92,7 @@ public sealed class ConnectionSettingTests : IAsyncDisposable
             "SET app.tenant = 'a'"
         );
         _configure = options => options.UseNpgsql(source);
-        await StartAsync("1.3", waverless => waverless.UsePostgres(source));
+        await StartAsync(waverless => waverless.UsePostgres(source));
 
         Assert.Equal("postgres Asia/Tokyo off a", await ReadInsideAsync());
         await _host!.StopAsync();
@@ -127,12 +125,12 @@ public sealed class ConnectionSettingTests : IAsyncDisposable
             )
             .Build();
 
-    private Task StartAsync(string level, Func<IWaverlessBuilder, IWaverlessBuilder> connect)
+    private Task StartAsync(Func<IWaverlessBuilder, IWaverlessBuilder> connect)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddWaverlessDbContext<ShopDb>((_, options) => _configure(options));
         builder.Services.AddWaverless(waverless =>
-            connect(waverless.UseDefaults(level))
+            connect(waverless)
                 .AddFunction(
                     "shop/read",
                     (FunctionContext context) => ReadAsync(context.Services),

@@ -1,5 +1,6 @@
 using System.Data;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -20,7 +21,7 @@ namespace Waverless.Storage.Postgres.EntityFramework;
     EfLogId.CommandFailed,
     EfLogId.TransactionFailed
 )]
-public class DbContextTests : IAsyncDisposable
+public sealed class DbContextTests : IAsyncDisposable
 {
     private static readonly Func<ShopDb, int> CountOrders = EF.CompileQuery(
         (ShopDb db) => db.Orders.Count()
@@ -30,11 +31,8 @@ public class DbContextTests : IAsyncDisposable
     private IHost? _host;
     private Func<IServiceProvider, Task>? _code;
 
-    private protected virtual bool ConnectsLate => false;
-
     public async ValueTask DisposeAsync()
     {
-        GC.SuppressFinalize(this);
         if (_host is not null)
         {
             await _host.StopAsync();
@@ -81,7 +79,7 @@ public class DbContextTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Parameters_services_and_aliases_share_one_context_but_the_factory_does_not_join()
+    public async Task Parameters_services_and_aliases_share_one_context_and_the_factory_joins_too()
     {
         await StartAsync(services =>
             services
@@ -101,15 +99,15 @@ public class DbContextTests : IAsyncDisposable
             Assert.Same(db, services.GetRequiredService<Repository>().Db);
             await AddAsync(db, 1);
             Assert.Equal(1, services.GetRequiredService<SaveCounter>().Saves);
-            await using var separate = await services
+            await using var created = await services
                 .GetRequiredService<IDbContextFactory<ShopDb>>()
                 .CreateDbContextAsync();
-            await AddAsync(separate, 2);
+            await AddAsync(created, 2);
             throw new InvalidOperationException("the end");
         });
 
         Assert.Contains("the end", result.Error);
-        Assert.Equal("2", await IdsAsync());
+        Assert.Equal("", await IdsAsync());
     }
 
     [Fact]
@@ -151,9 +149,9 @@ public class DbContextTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(false, "1 4 6")]
+    [InlineData(false, "1 2 4 6")]
     [InlineData(true, "")]
-    public async Task Transactions_in_a_function_are_savepoints(bool throws, string ids)
+    public async Task Transactions_in_a_function_commit_with_the_function(bool throws, string ids)
     {
         await StartAsync(AddShop);
 
@@ -165,18 +163,10 @@ public class DbContextTests : IAsyncDisposable
                 await kept.CommitAsync();
             }
 
-            await using (await db.Database.BeginTransactionAsync(IsolationLevel.ReadCommitted))
-            {
-                await AddAsync(db, 2);
-                await Assert.ThrowsAsync<PostgresException>(() =>
-                    db.Database.ExecuteSqlRawAsync("SELECT 1 / 0")
-                );
-            }
-
-            InSavepoints(db);
-            await db.Database.BeginTransactionAsync();
-            await AddAsync(db, 5);
-            await db.Database.RollbackTransactionAsync();
+            await db.Database.BeginTransactionAsync(IsolationLevel.ReadCommitted);
+            await AddAsync(db, 2);
+            await db.Database.CommitTransactionAsync();
+            AddSynchronously(db);
             await db.Database.UseTransactionAsync(
                 db.Database.CurrentTransaction!.GetDbTransaction()
             );
@@ -187,14 +177,8 @@ public class DbContextTests : IAsyncDisposable
         Assert.True(result.IsCompleted != throws, result.Error);
         Assert.Equal(ids, await IdsAsync());
 
-        static void InSavepoints(ShopDb db)
+        static void AddSynchronously(ShopDb db)
         {
-            using (db.Database.BeginTransaction())
-            {
-                db.Orders.Add(new Order(3, "tea"));
-                db.SaveChanges();
-            }
-
             db.Database.BeginTransaction();
             db.Orders.Add(new Order(4, "tea"));
             db.SaveChanges();
@@ -280,7 +264,7 @@ public class DbContextTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_self_configuring_context_works_in_functions_unless_retries_are_enabled(
+    public async Task A_self_configuring_context_works_in_functions(
         bool retries
     )
     {
@@ -294,14 +278,8 @@ public class DbContextTests : IAsyncDisposable
             db.Database.ExecuteSqlRawAsync("INSERT INTO orders VALUES (1, 'tea')")
         );
 
-        Assert.Equal(
-            retries,
-            result.Error?.Contains(
-                "Move the call of EnableRetryOnFailure",
-                StringComparison.Ordinal
-            ) == true
-        );
-        Assert.Equal(retries ? "" : "1", await IdsAsync());
+        Assert.Null(result.Error);
+        Assert.Equal("1", await IdsAsync());
     }
 
     [Fact]
@@ -333,18 +311,14 @@ public class DbContextTests : IAsyncDisposable
     }
 
     [Fact]
-    [ExpectsLog(LogId.ContextNotJoined)]
-    public async Task Without_UsePostgres_a_context_in_a_function_saves_changes_immediately()
+    public async Task Without_UsePostgres_a_function_gets_no_context()
     {
         await StartAsync(AddShop, usesPostgres: false);
 
-        var result = await RunAsync<ShopDb>(async db =>
-        {
-            await AddAsync(db, 1);
-            Assert.Equal("1", await IdsAsync());
-        });
+        var result = await RunAsync<ShopDb>(db => AddAsync(db, 1));
 
-        Assert.True(result.IsCompleted, result.Error);
+        Assert.Contains("the host does not call UsePostgres", result.Error);
+        Assert.Equal("", await IdsAsync());
     }
 
     [Theory]
@@ -429,18 +403,71 @@ public class DbContextTests : IAsyncDisposable
     /// <summary>Other tests have a type with the same name in their schemas.</summary>
     private string Schema => new NpgsqlConnectionStringBuilder(_database).SearchPath!;
 
-    private protected static Task<int> AddAsync(ShopDb db, int id)
+    [Fact]
+    public async Task Every_first_use_joins_the_transaction_and_no_connection_is_open_before()
+    {
+        await StartAsync(AddShop);
+        Func<ShopDb, IServiceProvider, Task>[] uses =
+        [
+            (db, _) => db.Orders.CountAsync(),
+            (db, _) => Task.Run(() => db.Orders.Count()),
+            (db, _) => db.Orders.ExecuteDeleteAsync(),
+            (db, _) => AddAsync(db, 2),
+            (db, _) => Task.Run(() => db.Add(new Order(2, "tea")).Context.SaveChanges()),
+            (db, _) => db.Database.ExecuteSqlRawAsync("DELETE FROM orders"),
+            (db, _) => db.Database.OpenConnectionAsync(),
+            (db, _) => Task.FromResult(db.Database.GetDbConnection()),
+            (db, _) => Task.FromResult(db.Database.CurrentTransaction),
+            async (db, _) => await (await db.Database.BeginTransactionAsync()).CommitAsync(),
+            (_, services) => Task.FromResult(services.GetRequiredService<NpgsqlTransaction>()),
+        ];
+        Assert.Null((await RunAsync<ShopDb>(db => AddAsync(db, 1))).Error);
+
+        foreach (var use in uses)
+        {
+            var go = new TaskCompletionSource();
+            var running = RunAsync<IServiceProvider>(async services =>
+            {
+                var db = services.GetRequiredService<ShopDb>();
+                var connection = db.GetService<IRelationalConnection>();
+                await go.Task;
+                Assert.Equal(ConnectionState.Closed, connection.DbConnection.State);
+                await use(db, services);
+                Assert.NotNull(connection.CurrentTransaction);
+                await AddAsync(db, 3);
+                throw new InvalidOperationException("undone");
+            });
+            go.SetResult();
+
+            Assert.Contains("undone", (await running).Error);
+            Assert.Equal("1", await IdsAsync());
+        }
+    }
+
+    [Fact]
+    public async Task Code_cannot_open_the_connection_past_the_transaction()
+    {
+        await StartAsync(AddShop);
+
+        var result = await RunAsync<ShopDb>(db =>
+            db.GetService<IRelationalConnection>().DbConnection.OpenAsync()
+        );
+
+        Assert.Contains("Do not open the function's connection", result.Error);
+    }
+
+    private static Task<int> AddAsync(ShopDb db, int id)
     {
         db.Orders.Add(new Order(id, "tea"));
         return db.SaveChangesAsync();
     }
 
-    private protected void AddShop(IServiceCollection services) =>
+    private void AddShop(IServiceCollection services) =>
         services.AddWaverlessDbContext<ShopDb>(options =>
             options.UseNpgsql(_database, npgsql => npgsql.EnableRetryOnFailure())
         );
 
-    private protected async Task StartAsync(
+    private async Task StartAsync(
         Action<IServiceCollection> register,
         Action<IWaverlessBuilder>? configure = null,
         bool usesPostgres = true
@@ -460,14 +487,13 @@ public class DbContextTests : IAsyncDisposable
                 "shop/run",
                 (FunctionContext context) => _code!(context.Services)
             );
-            waverless.Configure(o => o.Compatibility.ConnectContextsLate = ConnectsLate);
             configure?.Invoke(waverless);
         });
         _host = builder.Build();
         await _host.StartAsync();
     }
 
-    private protected ValueTask<InvocationResult> RunAsync<T>(Func<T, Task> code)
+    private ValueTask<InvocationResult> RunAsync<T>(Func<T, Task> code)
         where T : notnull
     {
         _code = services => code(services.GetRequiredService<T>());
@@ -476,7 +502,7 @@ public class DbContextTests : IAsyncDisposable
             .InvokeAsync(new InvocationRequest("shop/run", SqlDatabase.Json(0)));
     }
 
-    private protected async Task<string> IdsAsync() =>
+    private async Task<string> IdsAsync() =>
         (string)
             (
                 await SqlDatabase.RunAsync(

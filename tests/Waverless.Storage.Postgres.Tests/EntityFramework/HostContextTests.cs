@@ -44,15 +44,16 @@ public sealed class HostContextTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_send_without_a_transaction_is_refused_in_every_order(bool isOfFactory)
+    public async Task A_send_without_a_transaction_is_refused_while_changes_are_unsaved(bool isOfFactory)
     {
         await using (var db = Create(isOfFactory))
         {
-            await RefusedAsync();
+            await MailAsync(Get<IJobs>(), "before");
             db.Add(new Order(1, "tea"));
             await RefusedAsync();
             await db.SaveChangesAsync();
-            await RefusedAsync();
+            await MailAsync(Get<IJobs>(), "after");
+            db.Add(new Order(2, "tea"));
             await db.Database.OpenConnectionAsync();
             await using var raw = await db.Database.GetDbConnection().BeginTransactionAsync();
 #pragma warning disable WVL043 // The test provokes the mistake.
@@ -63,7 +64,7 @@ public sealed class HostContextTests : IAsyncLifetime
         }
 
         await MailAsync(Get<IJobs>(), "later");
-        await ExpectAsync("1|later outside");
+        await ExpectAsync("1|after before later outside");
 
         async Task RefusedAsync()
         {
@@ -198,33 +199,6 @@ public sealed class HostContextTests : IAsyncLifetime
         Assert.Contains("unsaved changes", aborted.InnerException!.Message);
         await ExpectAsync("|");
     }
-
-    [Theory]
-    [InlineData("Defaults", null, ServiceLifetime.Singleton)]
-    [InlineData("Defaults", "1.2", ServiceLifetime.Transient)]
-    [InlineData("Compatibility:JoinServices", "true", ServiceLifetime.Transient)]
-    public void The_senders_stay_singletons_unless_they_join(
-        string key,
-        string? value,
-        ServiceLifetime lifetime
-    )
-    {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Configuration[$"Waverless:{key}"] = value;
-        builder.Services.AddWaverless(AddDatabase);
-        Assert.Equal(
-            lifetime,
-            builder.Services.Single(one => one.ServiceType == typeof(IJobs)).Lifetime
-        );
-    }
-
-    [Fact]
-    public Task Defaults_that_arrive_after_the_registration_stop_the_start() =>
-        ThrowsAsync(
-            "Call UseDefaults",
-            () =>
-                WaverlessTestHost.StartAsync(w => AddDatabase(w.Configure(o => o.Defaults = "1.2")))
-        );
 
     private static async Task ThrowsAsync(string text, Func<Task> call) =>
         Assert.Contains(text, (await Assert.ThrowsAsync<InvalidOperationException>(call)).Message);

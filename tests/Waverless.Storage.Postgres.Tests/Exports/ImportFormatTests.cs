@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Entities;
 using Waverless.Exports;
+using Waverless.Flow;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Tenancy;
@@ -162,6 +163,7 @@ public sealed class ImportFormatTests
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.ImportPaused)]
     public async Task An_app_without_tenants_is_copied_byte_for_byte_and_becomes_a_tenant()
     {
         string[] texts =
@@ -221,6 +223,7 @@ public sealed class ImportFormatTests
             Assert.Equal(expected, await ReadAsync(tenants));
         }
 
+        await copy.Services.GetRequiredService<IFlowControl>().ResumeAsync(FlowTarget.ForApp("desk"));
         await copy.AdvanceAsync(TimeSpan.FromDays(1));
         Assert.Equal("late", await copy.Store("desk").GetTextAsync("note"));
 

@@ -12,19 +12,17 @@ using Waverless.Testing;
 
 namespace Waverless.Storage.Postgres.Exports;
 
+[ExpectsLog(LogId.ImportPaused)]
 public sealed class ImportedWorkTests
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentQueue<EventId?> _ids = new();
 
-    [Theory]
-    [InlineData("1.2", 3)]
-    [InlineData("1.3", 2)]
-    [ExpectsLog(LogId.ImportPaused)]
-    public async Task Restored_work_keeps_its_id_and_waits_by_level(string level, int runs)
+    [Fact]
+    public async Task Restored_work_keeps_its_id_and_waits_until_it_is_resumed()
     {
-        await using var host = await WaverlessTestHost.StartAsync(w => Add(w, level));
+        await using var host = await WaverlessTestHost.StartAsync(w => Add(w));
         var desk = await SendAsync(host.Services, "acme");
         var lines = AsOfRelease12(await desk.ExportAsync("acme"));
         await host.AdvanceAsync(Minute);
@@ -33,9 +31,8 @@ public sealed class ImportedWorkTests
         await SendAsync(host.Services, "globex");
         await host.AdvanceAsync(Minute);
 
-        Assert.Equal((runs, level == "1.3"), (_ids.Count, await IsShownAsync()));
-        using var across = TenantScope.BeginAcross();
-        await desk.Get<IFlowControl>().ResumeAsync(FlowTarget.ForKey("acme"));
+        Assert.Equal((2, true), (_ids.Count, await IsShownAsync()));
+        await ResumeAsync(desk);
         await host.RunUntilIdleAsync();
         Assert.Equal((3, 2, false), (_ids.Count, _ids.Distinct().Count(), await IsShownAsync()));
 
@@ -59,6 +56,7 @@ public sealed class ImportedWorkTests
         await host.AdvanceAsync(week / 2);
 
         await desk.ImportAsync("acme", await desk.ExportAsync("acme"), new() { Replace = true });
+        await ResumeAsync(desk);
         await host.AdvanceAsync(Minute);
         await desk.Store.EnqueueTextAsync("charge", "", new() { IdempotencyKey = "k" });
         await host.AdvanceAsync(week);
@@ -75,6 +73,7 @@ public sealed class ImportedWorkTests
         var desk = await SendAsync(target.Services, "globex");
 
         await desk.ImportAsync("acme", await old.ExportAsync("acme"));
+        await ResumeAsync(desk);
         await target.AdvanceAsync(Minute);
 
         Assert.Equal(2, _ids.Distinct().Count());
@@ -108,6 +107,7 @@ public sealed class ImportedWorkTests
         }
 
         await using var second = await PostgresHost.StartAsync(database, w => Add(w));
+        await ResumeAsync(new(second.Services));
         await second.Store("desk").EnqueueTextAsync("charge", "");
         await Eventually.HoldsAsync(() => _ids.Distinct().Count() == 2);
         Assert.All(_ids, id => Assert.True(id?.Revision > Ahead));
@@ -117,14 +117,13 @@ public sealed class ImportedWorkTests
     [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
-    [ExpectsLog(LogId.ImportPaused)]
     public async Task After_a_failure_at_any_commit_the_same_call_completes_the_import(
         bool isApplied
     )
     {
         FailingEngine engine = null!;
         await using var host = await WaverlessTestHost.StartAsync(w =>
-            Add(w, "1.3").DecorateStorage((inner, _) => engine = new(inner, isApplied))
+            Add(w).DecorateStorage((inner, _) => engine = new(inner, isApplied))
         );
         var desk = await SendAsync(host.Services, "acme");
         using var scope = TenantScope.Begin("acme");
@@ -170,6 +169,12 @@ public sealed class ImportedWorkTests
         Assert.Equal(items.Order(), file.Read());
     }
 
+    private static async Task ResumeAsync(BusyTenants desk)
+    {
+        using var across = TenantScope.BeginAcross();
+        await desk.Get<IFlowControl>().ResumeAsync(FlowTarget.ForKey("acme"));
+    }
+
     /// <summary>Release 1.2.0 exports only the position of an event, and not its id.</summary>
     private static string AsOfRelease12(string lines)
     {
@@ -187,9 +192,8 @@ public sealed class ImportedWorkTests
         return desk;
     }
 
-    private IWaverlessBuilder Add(IWaverlessBuilder waverless, string level = "1.2") =>
+    private IWaverlessBuilder Add(IWaverlessBuilder waverless) =>
         waverless
-            .UseDefaults(level)
             .UseTenants(_ => { })
             .ConfigureApp("desk", app => app.Partitions(1))
             .AddFunction(

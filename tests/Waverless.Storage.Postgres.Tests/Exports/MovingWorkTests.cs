@@ -293,6 +293,7 @@ public sealed class MovingWorkTests
     [FullRunTheory]
     [InlineData("TimersMax")]
     [InlineData("DelayedMessagesMax")]
+    [ExpectsLog(LogId.ImportPaused)]
     public async Task An_import_over_a_limit_of_the_partition_changes_nothing(string limit)
     {
         await using var source = await StartAsync();

@@ -21,7 +21,7 @@ using Waverless.Workflows;
 namespace Waverless.Storage.Postgres.Exports;
 
 /// <summary>An imported export has the records of its source, and then does the same work.</summary>
-[ExpectsLog(Faults.Functions, LogId.EventParked)]
+[ExpectsLog(Faults.Functions, LogId.EventParked, LogId.ImportPaused)]
 public sealed class RoundTripTests
 {
     private const int Signals = 25;
@@ -212,6 +212,7 @@ public sealed class RoundTripTests
                     ? Desk.Get<IAppExports>().ImportAsync("desk", file, options, progress)
                     : Desk.Tenants.ImportAsync("acme", file, options, progress)
             );
+            await Desk.Get<IFlowControl>().ResumeAsync(isApp ? FlowTarget.ForApp("desk") : FlowTarget.ForKey("acme"));
         }
 
         public async Task<List<string>> DescribeAsync(bool hasWork)

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Entities;
+using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -268,6 +269,7 @@ public sealed class TenantTransferTests
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.ImportPaused)]
     public async Task The_workflows_from_before_the_tenants_are_exported_and_erased()
     {
         var folder = Directory.CreateTempSubdirectory("waverless-").FullName;
@@ -302,6 +304,11 @@ public sealed class TenantTransferTests
             );
             Assert.Contains("cannot move", moved.Message);
             await desk.ImportAsync("acme", lines);
+            using (TenantScope.BeginAcross())
+            {
+                await desk.Get<IFlowControl>().ResumeAsync(FlowTarget.ForKey("acme"));
+            }
+
             using var scope = TenantScope.Begin("acme");
             await desk.Get<IWorkflows>().RaiseEventAsync("desk/flow", "of-acme", "go", "!");
             Assert.Equal(

@@ -78,7 +78,7 @@ public sealed class ErrorTests
     }
 
     [Fact]
-    public async Task The_marks_of_a_transaction_are_sent_with_its_first_statement()
+    public async Task The_savepoint_of_a_transaction_is_sent_with_its_first_statement()
     {
         var database = SharedServer.NewSchema();
         await using var host = await PostgresHost.StartAsync(
@@ -90,6 +90,9 @@ public sealed class ErrorTests
                         $"{await SqlDatabase.RunAsync(database, StateOf(sql.Connection!))}"
                 )
         );
+
+        // The first run shows that the function can have a savepoint.
+        await host.TextOfAsync("shop/state");
 
         Assert.Equal("idle", await host.TextOfAsync("shop/state"));
 

@@ -5,6 +5,7 @@ using Waverless.Entities;
 using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Permissions;
 using Waverless.Runtime;
 using Waverless.Workflows;
 
@@ -42,7 +43,6 @@ public sealed class OutageTests
 
     [DeepRunFact]
     [Alone]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task During_an_outage_reads_and_writes_return_503_on_the_owner_and_on_another_node()
     {
         Assert.SkipWhen(
@@ -82,7 +82,6 @@ public sealed class OutageTests
 
     [FullRunFact]
     [Alone]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task Reads_and_writes_return_503_after_the_lease_has_expired_during_an_outage()
     {
         Assert.SkipWhen(
@@ -254,17 +253,17 @@ public sealed class OutageTests
                     var result = await StoreOf(context).SetTextAsync("s", "1");
                     return result.IsCommitted ? "set" : throw new KvWriteException(result);
                 },
-                f => f.Post()
+                f => f.Post().Writes("s")
             )
             .AddFunction(
                 "shop/peek",
                 (FunctionContext context) => StoreOf(context).GetTextAsync("k"),
-                f => f.Post()
+                f => f.Post().Reads("k")
             )
             .AddFunction(
                 "shop/start",
                 (IWorkflows workflows) => workflows.StartAsync("shop/flow"),
-                f => f.Post()
+                f => f.Post().Sends("flow")
             )
             .AddFunction(
                 "front/call",
@@ -272,7 +271,7 @@ public sealed class OutageTests
                 {
                     await context.CallAsync<int>("shop/count", 1);
                 },
-                f => f.Post()
+                f => f.Post().Calls("shop/count")
             )
             .AddFunction(
                 "shop/count",

@@ -115,30 +115,6 @@ public sealed class ErasureTests : IAsyncDisposable
         }
     }
 
-    [FullRunFact]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task Without_defaults_a_waiting_event_keeps_its_value()
-    {
-        var seen = new TaskCompletionSource<string>(
-            TaskCreationOptions.RunContinuationsAsynchronously
-        );
-        var host = await StartAsync(
-            false,
-            w =>
-                w.AddFunction(
-                    "shop/on",
-                    (FunctionContext c) => seen.SetResult(ValueOf(c)),
-                    f => f.OnSet("k").ValueAtEvent()
-                )
-        );
-        await host.Node.Triggers.PauseAsync(Ct);
-        await host.Store("shop").SetTextAsync("k", Secret, Ct);
-        await EraseAsync(host.Store("shop"), "k");
-        await host.Node.Triggers.ResumeAsync(Ct);
-        Assert.Equal(Secret, await seen.Task);
-        Assert.Contains(host.Log, line => line.Contains("EraseWaitingEvents"));
-    }
-
     [DeepRunTheory]
     [InlineData(false)]
     [InlineData(true)]

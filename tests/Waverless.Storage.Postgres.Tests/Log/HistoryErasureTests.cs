@@ -18,7 +18,7 @@ public sealed class HistoryErasureTests
     public async Task Writers_and_readers_lose_their_details_on_every_node(bool isCluster)
     {
         var database = isCluster ? SharedServer.NewSchema() : null;
-        await using var first = await StartAsync(database, "1.2");
+        await using var first = await StartAsync(database);
         await first.TextOfAsync("shop/put", "secret");
         await first.TextOfAsync("shop/other", "kept");
         await first.TextOfAsync("mail/put", "kept");
@@ -27,7 +27,7 @@ public sealed class HistoryErasureTests
             Assert.Contains("secret", await first.TextOfAsync(reader));
         }
 
-        await using var second = isCluster ? await StartAsync(database, "1.2") : null;
+        await using var second = isCluster ? await StartAsync(database) : null;
         var erased = await (second ?? first).Store("shop").EraseAsync("user_1", Ct);
 
         Assert.True(erased.IsCommitted, erased.Reason);
@@ -39,7 +39,7 @@ public sealed class HistoryErasureTests
     [FullRunFact]
     public async Task A_node_that_missed_an_erasure_erases_its_earlier_invocations()
     {
-        await using var host = await StartAsync(SharedServer.NewSchema(), "1.2");
+        await using var host = await StartAsync(SharedServer.NewSchema());
         var (erasures, self) = (host.Node.Cluster!.Erasures, host.Node.Cluster!.Self);
         await host.TextOfAsync("shop/put", "secret");
         await host.TextOfAsync("mail/put", "secret");
@@ -51,29 +51,13 @@ public sealed class HistoryErasureTests
         await Eventually.HoldsAsync(async () => await FindAsync(host, "secret") is ["mail/put"]);
     }
 
-    [FullRunFact]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task Without_defaults_the_history_stays_and_a_later_erasure_covers_it()
-    {
-        await using var host = await StartAsync(null, null);
-        await host.TextOfAsync("shop/put", "secret");
-        await host.TextOfAsync("mail/put", "secret");
-
-        await host.Store("shop").EraseAsync("user_1", Ct);
-
-        Assert.Equal(["mail/put", "shop/put"], await FindAsync(host, "secret"));
-        Assert.Contains(host.Log, line => line.Contains("EraseHistory"));
-        await host.Node.History!.EraseAsync("shop", "user_1", ["shop"]);
-        Assert.Equal(["mail/put"], await FindAsync(host, "secret"));
-    }
-
     private static async Task<string[]> FindAsync(PostgresHost host, string? text)
     {
         var page = await host.Node.History!.ListAsync(new() { Text = text });
         return [.. page.Entries.Select(entry => entry.Function.ToString()).Order()];
     }
 
-    private static Task<PostgresHost> StartAsync(string? database, string? defaults) =>
+    private static Task<PostgresHost> StartAsync(string? database) =>
         PostgresHost.StartAsync(waverless =>
         {
             _ = database is null ? waverless.UseMemory() : waverless.UsePostgres(database);
@@ -97,7 +81,6 @@ public sealed class HistoryErasureTests
             }
 
             waverless
-                .Configure(options => options.Defaults = defaults)
                 .AddFunction(
                     "shop/get",
                     (FunctionContext c) => c.GetTextAsync("user_1"),

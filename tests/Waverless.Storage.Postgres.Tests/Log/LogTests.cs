@@ -7,20 +7,18 @@ using Waverless.Storage.Postgres.Database;
 
 namespace Waverless.Storage.Postgres.Log;
 
-/// <summary>The statements of the log, in both formats.</summary>
+/// <summary>The statements of the log.</summary>
 public sealed class LogTests
 {
     private static readonly PartitionId P = new("shop", 0);
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Theory]
-    [InlineData(Schema.FirstFormat)]
-    [InlineData(Schema.Format)]
-    public async Task An_entry_is_stored_only_after_its_predecessor_and_in_its_epoch(int format)
+    [Fact]
+    public async Task An_entry_is_stored_only_after_its_predecessor_and_in_its_epoch()
     {
         await using var place = new PostgresPlace();
-        var (log, head) = await OpenAsync(place, format);
+        var (log, head) = await OpenAsync(place);
         Assert.Equal(LogOutcome.Written, await AppendAsync(log, head, 0, 2));
         Assert.Equal(LogOutcome.Written, await AppendAsync(log, head, 0, 2));
         Assert.Equal(LogOutcome.HistoryLost, await AppendAsync(log, head, 3, 4));
@@ -43,10 +41,43 @@ public sealed class LogTests
     }
 
     [Fact]
+    public async Task Entries_of_a_host_that_still_writes_format_1_alternate_with_those_of_format_3()
+    {
+        await using var place = new PostgresPlace();
+        var (log, head) = await OpenAsync(place);
+        Assert.True(await AppendInFormat1Async(0, 1));
+        Assert.Equal(LogOutcome.Written, await AppendAsync(log, head, 1, 2));
+
+        // The host's resolver then corrects the revision of the partition, as it does in each format.
+        Assert.False(await AppendInFormat1Async(2, 3));
+        Assert.Equal(LogOutcome.Written, await AppendAsync(log, head, 1, 2));
+        Assert.True(await AppendInFormat1Async(2, 3));
+        Assert.Equal(LogOutcome.Written, await AppendAsync(log, head, 3, 4));
+
+        var read = new LogContents();
+        Assert.Equal(4UL, (await log.ReadAsync(head, read, Ct)).Revision);
+        Assert.Equal(["entry 1", "entry 2", "entry 3", "entry 4"], read.Lines);
+
+        async Task<bool> AppendInFormat1Async(int before, int revision) =>
+            await SqlDatabase.RunAsync(
+                place.Database,
+                $"""
+                WITH mine AS (
+                    UPDATE wv_partition SET revision = {revision}
+                    WHERE id = {head.Id} AND epoch = {head.Epoch} AND revision = {before}
+                    RETURNING id
+                )
+                INSERT INTO wv_log SELECT id, {revision}, '{revision}' FROM mine RETURNING true
+                """
+            )
+                is true;
+    }
+
+    [Fact]
     public async Task A_new_owner_waits_for_and_reads_an_entry_of_an_open_transaction()
     {
         await using var place = new PostgresPlace();
-        var (log, head) = await OpenAsync(place, Schema.Format);
+        var (log, head) = await OpenAsync(place);
         await using var connection = new NpgsqlConnection(place.Database);
         await connection.OpenAsync(Ct);
         await using var transaction = await connection.BeginTransactionAsync(Ct);
@@ -71,7 +102,7 @@ public sealed class LogTests
     public async Task Appending_log_entries_does_not_update_the_partition_row()
     {
         await using var place = new PostgresPlace();
-        var (log, head) = await OpenAsync(place, Schema.Format);
+        var (log, head) = await OpenAsync(place);
         const string Version = "SELECT xmin::text || ctid::text FROM wv_partition";
         var before = await SqlDatabase.RunAsync(place.Database, Version);
         for (var revision = 1UL; revision < 20; revision++)
@@ -86,7 +117,7 @@ public sealed class LogTests
     public async Task A_checkpoint_puts_and_deletes_records_and_cuts_a_long_log()
     {
         await using var place = new PostgresPlace();
-        var (log, head) = await OpenAsync(place, Schema.Format);
+        var (log, head) = await OpenAsync(place);
         await SqlDatabase.RunAsync(
             place.Database,
             $"INSERT INTO wv_log SELECT {head.Id}, n, 'x' FROM generate_series(1, 45001) n"
@@ -186,7 +217,7 @@ public sealed class LogTests
     public async Task An_unexpected_exception_gives_each_waiting_entry_an_outcome()
     {
         await using var place = new PostgresPlace();
-        var (log, head) = await OpenAsync(place, Schema.Format);
+        var (log, head) = await OpenAsync(place);
         await place.DisposeAsync();
         var outcomes = await Task.WhenAll(
             Enumerable.Range(0, 20).Select(_ => AppendAsync(log, head, 0, 1)).ToList()
@@ -198,7 +229,7 @@ public sealed class LogTests
     public async Task A_node_can_neither_create_nor_read_a_partition_of_another_node()
     {
         await using var place = new PostgresPlace();
-        var (log, head) = await OpenAsync(place, Schema.Format);
+        var (log, head) = await OpenAsync(place);
         await SqlDatabase.RunAsync(place.Database, "UPDATE wv_shard SET node = 2");
         await Assert.ThrowsAsync<StorageException>(() =>
             log.ReadAsync(head, new LogContents(), Ct)
@@ -213,7 +244,7 @@ public sealed class LogTests
     public async Task A_delayed_checkpoint_does_not_overwrite_a_newer_checkpoint()
     {
         await using var place = new PostgresPlace();
-        var (log, head) = await OpenAsync(place, Schema.Format);
+        var (log, head) = await OpenAsync(place);
         var late = await CheckpointWriter.BeginAsync(place.Connections.Checkpoints, head);
         var later = await CheckpointWriter.BeginAsync(place.Connections.Checkpoints, head);
         await later!.AddAsync(Record("tea", "new"));
@@ -230,7 +261,7 @@ public sealed class LogTests
     public async Task A_possibly_stored_entry_resolves_to_Unknown_after_the_owner_has_changed()
     {
         await using var place = new PostgresPlace();
-        var (log, head) = await OpenAsync(place, Schema.Format);
+        var (log, head) = await OpenAsync(place);
         await log.ReadAsync(head, new LogContents(), Ct);
         var entry = new LogEntry(head, 0, 1, "entry"u8.ToArray());
         Assert.Equal(LogOutcome.NotOwner, await place.Resolver.ResolveAsync(entry));
@@ -250,12 +281,9 @@ public sealed class LogTests
         log.AppendAsync(head, before, revision, Encoding.UTF8.GetBytes($"{revision}"), null)
             .AsTask();
 
-    private static async Task<(PostgresLog Log, LogHead Head)> OpenAsync(
-        PostgresPlace place,
-        int format
-    )
+    private static async Task<(PostgresLog Log, LogHead Head)> OpenAsync(PostgresPlace place)
     {
-        var log = await place.OpenLogAsync(format);
+        var log = await place.OpenLogAsync();
         var head = await log.OpenAsync(P, new LogStart(1, 0, default), Ct);
         return (log, await log.ReadAsync(head, new LogContents(), Ct));
     }

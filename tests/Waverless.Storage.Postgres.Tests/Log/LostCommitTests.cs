@@ -143,12 +143,23 @@ public sealed class LostCommitTests : IAsyncDisposable
         );
         await SqlAsync(sign);
 
-        await Eventually.HoldsAsync(async () =>
-            await shop.GetTextAsync("note", ct: Ct) == "kept"
-            && await mail.GetTextAsync("note", ct: Ct) is null
-        );
+        await Eventually.HoldsAsync(HasDroppedAsync);
         Assert.True((await shop.SetTextAsync("note", "new", ct: Ct)).IsCommitted);
         Assert.True((await mail.SetTextAsync("note", "new", ct: Ct)).IsCommitted);
+
+        async Task<bool> HasDroppedAsync()
+        {
+            try
+            {
+                return await shop.GetTextAsync("note", ct: Ct) == "kept"
+                    && await mail.GetTextAsync("note", ct: Ct) is null;
+            }
+            catch (StorageException e) when (e.Error == StorageError.Unavailable)
+            {
+                // The node has dropped the partition during the read.
+                return false;
+            }
+        }
     }
 
     [FullRunFact]

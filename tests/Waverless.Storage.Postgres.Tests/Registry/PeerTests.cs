@@ -16,19 +16,12 @@ namespace Waverless.Storage.Postgres.Registry;
 [ExpectsLog(Faults.Peers)]
 public sealed class PeerTests
 {
-    private const string AddOldNode = """
-        INSERT INTO wv_node (node, life, beat, present, ready, host, port, roles, weight, tags, seen)
-        VALUES (77, 1, 1, true, false, '127.0.0.1', 1, 0, 1, '{}', now())
-        """;
-
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [FullRunFact]
-    public async Task Hosts_of_different_databases_reject_each_other_despite_a_shared_authority()
+    public async Task Hosts_of_a_database_and_of_its_copy_reject_each_other()
     {
         var (name, database) = await SharedServer.NewDatabaseAsync();
-        await (await PostgresHost.StartAsync(database)).DisposeAsync();
-        await FormatTests.MakeFirstFormatAsync(database);
         await using var production = await PostgresHost.StartAsync(database);
         var (copyName, copy) = await SharedServer.NewDatabaseAsync();
         SharedServer.Server.Restore(SharedServer.Server.Dump(name), copyName);
@@ -88,36 +81,6 @@ public sealed class PeerTests
                 await ConnectAsync(authority.Issue("waverless", new(id)), host)
             );
         }
-    }
-
-    [FullRunFact]
-    [ExpectsLog(LogId.RemovingNode)]
-    public async Task A_host_of_format_1_is_accepted_after_renewing_its_registration()
-    {
-        var database = SharedServer.NewSchema();
-        await (await PostgresHost.StartAsync(database)).DisposeAsync();
-        using var authority = ClusterAuthority.FromPem(
-            await FormatTests.MakeFirstFormatAsync(database)
-        );
-        using var stranger = ClusterAuthority.Create("waverless");
-        await SqlDatabase.RunAsync(database, AddOldNode);
-        await using var host = await PostgresHost.StartAsync(database);
-        var old = authority.Issue("waverless", new(77));
-
-        // On a slow machine, the handshake times out before the node has stopped waiting.
-        Assert.Contains(
-            await ConnectAsync(old, host),
-            (TransportErrorCode?[])[TransportErrorCode.NotTrusted, TransportErrorCode.Unreachable]
-        );
-        await SqlDatabase.RunAsync(
-            database,
-            "UPDATE wv_node SET beat = 2, present = true WHERE node = 77"
-        );
-        Assert.Equal(
-            TransportErrorCode.NotTrusted,
-            await ConnectAsync(stranger.Issue("waverless", new(77)), host)
-        );
-        Assert.Null(await ConnectAsync(old, host));
     }
 
     [Fact]

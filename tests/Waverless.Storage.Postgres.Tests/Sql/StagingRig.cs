@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Data;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Cluster.Placement;
@@ -27,8 +28,6 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
     public MemoryStorageEngine Engine => _engines[^1];
 
     public StagingDefect Defect { get; set; }
-
-    public bool CanStage => true;
 
     /// <summary>If set, replaces the appends of ordinary commits.</summary>
     public Task<LogOutcome>? AppendOutcome { get; set; }
@@ -71,13 +70,13 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
         string isolation = "READ COMMITTED"
     )
     {
-        var slot = new ConnectionSlot(new("shop", "order"));
+        var slot = new ConnectionSlot(new("shop", "order")) { Isolation = IsolationLevel.ReadCommitted };
         await _connections.OpenAsync(
             slot,
             _connections.Node.Sources.Functions.CreateConnection(),
             Ct
         );
-        var sql = _connections.Marks.Begin(slot, System.Data.IsolationLevel.ReadCommitted);
+        var sql = _connections.Marks.Begin(slot, IsolationLevel.ReadCommitted);
         var held = new HeldTransaction(new(slot, sql, _connections, new("shop", "order"), P));
         _transactions.Add(held);
         await SqlDatabase.RunAsync(sql, $"SET TRANSACTION ISOLATION LEVEL {isolation}");

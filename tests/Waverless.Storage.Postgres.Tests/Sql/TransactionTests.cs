@@ -74,7 +74,6 @@ public sealed class TransactionTests : IAsyncDisposable
     }
 
     [Fact]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task A_conflict_of_keys_rolls_the_rows_back_and_runs_the_function_again()
     {
         await StartAsync(
@@ -84,7 +83,7 @@ public sealed class TransactionTests : IAsyncDisposable
                 await InsertAsync(sql, id);
                 if (_runs++ == 0)
                 {
-                    await _host!.Store("shop").SetTextAsync("last", "7");
+                    await _host!.Store("shop").OutsideTransaction().SetTextAsync("last", "7");
                 }
 
                 await context.SetTextAsync("last", $"{last}{id}");

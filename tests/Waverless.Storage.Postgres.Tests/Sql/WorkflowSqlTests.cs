@@ -96,23 +96,20 @@ public sealed class WorkflowSqlTests : IAsyncDisposable
         Assert.True(await listener.WaitAsync(TimeSpan.FromSeconds(30), Ct));
     }
 
-    [Theory, InlineData(null), InlineData("1.3")]
-    public async Task More_steps_than_connections_can_run_at_the_same_time(string? level)
+    [Fact]
+    public async Task More_steps_than_connections_can_run_at_the_same_time()
     {
-        var workflow = await RunAsync(
-            async flow =>
-            {
-                await Task.WhenAll(
-                    Enumerable
-                        .Range(0, 80)
-                        .Select(i =>
-                            flow.Step(i % 2 == 0 ? "same" : $"{i}", () => InsertAsync(flow, i))
-                        )
-                );
-                return await flow.Step("count", CountAsync);
-            },
-            level
-        );
+        var workflow = await RunAsync(async flow =>
+        {
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, 80)
+                    .Select(i =>
+                        flow.Step(i % 2 == 0 ? "same" : $"{i}", () => InsertAsync(flow, i))
+                    )
+            );
+            return await flow.Step("count", CountAsync);
+        });
 
         Assert.Equal(("80", null), (workflow.Result?.Text, workflow.Error));
     }
@@ -144,17 +141,14 @@ public sealed class WorkflowSqlTests : IAsyncDisposable
             return Task.FromResult(insert.ExecuteNonQuery());
         }
 
-        var workflow = await RunAsync(
-            async flow =>
-            {
-                await flow.Step("known", () => InsertAsync(flow, 1));
-                var holds = flow.Step("holds", () => HoldAsync(flow));
-                var blocks = flow.Step(name, () => Block(flow));
-                await Task.WhenAll(holds, blocks);
-                return await blocks;
-            },
-            level: "1.3"
-        );
+        var workflow = await RunAsync(async flow =>
+        {
+            await flow.Step("known", () => InsertAsync(flow, 1));
+            var holds = flow.Step("holds", () => HoldAsync(flow));
+            var blocks = flow.Step(name, () => Block(flow));
+            await Task.WhenAll(holds, blocks);
+            return await blocks;
+        });
 
         Assert.Equal(("1", 3), (workflow.Result?.Text, await CountAsync()));
     }
@@ -220,30 +214,19 @@ public sealed class WorkflowSqlTests : IAsyncDisposable
 
     private Task<long> CountAsync() => SqlDatabase.CountAsync(_database, "orders");
 
-    private Task<PostgresHost> StartAsync(
-        Func<WorkflowContext, Task<long>> code,
-        string? level = null
-    ) =>
+    private Task<PostgresHost> StartAsync(Func<WorkflowContext, Task<long>> code) =>
         PostgresHost.StartAsync(
             _database,
             waverless =>
                 waverless
                     .AddWorkflow(Function, (WorkflowContext flow, string _) => code(flow))
-                    .Configure(options =>
-                        (options.Defaults, options.DrainTimeout) = (
-                            level,
-                            TimeSpan.FromMilliseconds(100)
-                        )
-                    )
+                    .Configure(options => options.DrainTimeout = TimeSpan.FromMilliseconds(100))
         );
 
-    private async Task<Workflow> RunAsync(
-        Func<WorkflowContext, Task<long>> code,
-        string? level = null
-    )
+    private async Task<Workflow> RunAsync(Func<WorkflowContext, Task<long>> code)
     {
         await SqlDatabase.RunAsync(_database, SqlDatabase.Tables);
-        _host = await StartAsync(code, level);
+        _host = await StartAsync(code);
         var id = await WorkflowsOf(_host).StartAsync(Function, ct: Ct);
         return (await WorkflowsOf(_host).WaitAsync(Function, id, Ct))!;
     }

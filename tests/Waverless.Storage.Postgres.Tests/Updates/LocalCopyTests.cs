@@ -80,22 +80,6 @@ public sealed class LocalCopyTests : IDisposable
         );
     }
 
-    [Fact]
-    public async Task Without_the_defaults_of_1_2_a_host_leaves_no_copy()
-    {
-        await using (
-            var host = await PostgresHost.StartAsync(
-                _database,
-                w => w.Configure(o => o.DataFolder = _folder)
-            )
-        )
-        {
-            await host.Store("shop").SetTextAsync("note", "secret", ct: Ct);
-        }
-
-        Assert.Empty(Directory.GetFiles(_folder, "*.sst", SearchOption.AllDirectories));
-    }
-
     [FullRunFact]
     public async Task A_follower_has_all_commits_and_no_erased_value_when_the_owner_stops()
     {

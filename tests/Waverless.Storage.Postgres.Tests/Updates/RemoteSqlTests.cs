@@ -71,26 +71,10 @@ public sealed class RemoteSqlTests : IAsyncDisposable
         Assert.EndsWith(Insert, await Runner.Store("shop").GetTextAsync("last", Ct));
     }
 
-    [DeepRunTheory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_lost_request_or_reply_commits_rows_and_keys_exactly_once(bool canStage)
+    [DeepRunFact]
+    public async Task A_lost_request_or_reply_commits_rows_and_keys_exactly_once()
     {
-        if (!canStage)
-        {
-            NodeLog.Expect(LogId.PartitionLost, LogId.BookkeepingFailed, LogId.EventReadFailed);
-            var dump = Path.Combine(AppContext.BaseDirectory, "Database", "format-1.sql");
-            await SqlDatabase.RunAsync(_database, await File.ReadAllTextAsync(dump, Ct));
-            await SqlDatabase.RunAsync(_database, "TRUNCATE wv_partition, wv_log, wv_record");
-            await Database.FormatTests.MakeFirstFormatAsync(_database);
-            await SqlDatabase.RunAsync(_database, "UPDATE wv_node SET seen = now()");
-        }
-
         await StartAsync();
-        Assert.Equal(
-            canStage,
-            await SqlDatabase.RunAsync(_database, "SELECT format > 1 FROM wv_cluster")
-        );
         var paid = 0;
         foreach (var kind in (ushort[])[Commit, Write])
         {
@@ -222,19 +206,6 @@ public sealed class RemoteSqlTests : IAsyncDisposable
         );
         await Owner.CompleteAsync("shop/pay");
         await PayByMessageAsync(2);
-    }
-
-    [FullRunFact]
-    public async Task An_owner_of_an_earlier_release_refuses_the_commit()
-    {
-        await StartAsync();
-        _interceptors[Commit] = _ =>
-            new PeerRequests().OnRequestAsync(default, new(Commit, default), Ct).AsTask();
-
-        var result = await Runner.CallAsync("shop/pay");
-        Assert.Equal(InvocationStatus.Unavailable, result.Status);
-        Assert.Contains("until that node runs Waverless 1.2.0", result.Error);
-        Assert.Equal(0, await SqlDatabase.CountAsync(_database, "payments"));
     }
 
     private static async Task PayAsync(FunctionContext context, NpgsqlTransaction sql)

@@ -15,23 +15,17 @@ public sealed class UnreachableHostTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [DeepRunTheory]
+    [DeepRunFact]
     [Alone]
-    [InlineData(null, HealthStatus.Unhealthy)]
-    [InlineData("1.2", HealthStatus.Degraded)]
     [ExpectsLog(
         LogId.PeerUnreachable,
         LogId.NotAdmitted,
         LogId.StandingBy,
-        LogId.TrapMet,
         UnhealthyCheck,
         LogId.NodeUnreachable,
         LogId.CatalogUnreachable
     )]
-    public async Task A_host_that_cannot_reach_the_owner_is_not_healthy_until_the_owner_leaves(
-        string? defaults,
-        HealthStatus expected
-    )
+    public async Task A_host_that_cannot_reach_the_owner_is_not_healthy_until_the_owner_leaves()
     {
         // The owner is registered and renews its registration, but its node never listens.
         var database = SharedServer.NewSchema();
@@ -47,10 +41,7 @@ public sealed class UnreachableHostTests
         ];
         await registry.AssignAsync(all, null, Ct);
 
-        var starting = PostgresHost.StartAsync(
-            database,
-            waverless => waverless.Configure(options => options.Defaults = defaults)
-        );
+        var starting = PostgresHost.StartAsync(database);
         while (!starting.IsCompleted)
         {
             view = await registry.RenewAsync(isReady: true, default, Ct);
@@ -60,7 +51,7 @@ public sealed class UnreachableHostTests
 
         await using var host = await starting;
         var health = await host.HealthAsync();
-        Assert.Equal(expected, health.Status);
+        Assert.Equal(HealthStatus.Degraded, health.Status);
         Assert.Contains(
             $"node {owner.Self.Id} (127.0.0.1:{owner.Self.Address.Port})",
             health.Description

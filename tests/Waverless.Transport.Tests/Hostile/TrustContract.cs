@@ -165,7 +165,6 @@ public abstract class TrustContract : TransportContract
         public ValueTask<bool> ContainsAsync(
             NodeId node,
             X509Certificate2 certificate,
-            Func<bool> isSigned,
             CancellationToken ct
         ) => new(true);
     }

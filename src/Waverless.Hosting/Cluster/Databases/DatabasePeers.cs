@@ -23,7 +23,6 @@ internal abstract class DatabasePeers : IPeerRegistry
     public async ValueTask<bool> ContainsAsync(
         NodeId node,
         X509Certificate2 certificate,
-        Func<bool> isSigned,
         CancellationToken ct
     )
     {
@@ -35,7 +34,7 @@ internal abstract class DatabasePeers : IPeerRegistry
 
         try
         {
-            if (!await FindAsync(node, hash, isSigned, ct))
+            if (!await FindAsync(node, hash, ct))
             {
                 return false;
             }
@@ -59,10 +58,5 @@ internal abstract class DatabasePeers : IPeerRegistry
 
     /// <summary>Returns whether a node has registered a certificate, given as its SHA-256 hash.</summary>
     /// <exception cref="StorageException">The database cannot be reached.</exception>
-    protected abstract Task<bool> FindAsync(
-        NodeId node,
-        string hash,
-        Func<bool> isSigned,
-        CancellationToken ct
-    );
+    protected abstract Task<bool> FindAsync(NodeId node, string hash, CancellationToken ct);
 }

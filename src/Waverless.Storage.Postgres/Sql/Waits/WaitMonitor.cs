@@ -1,6 +1,5 @@
 using System.Data;
 using System.Diagnostics;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Locks;
@@ -179,7 +178,7 @@ internal sealed class WaitMonitor(
                 _waits.GetValueOrDefault(slot!) as BlockedByRows
                 ?? new(slot!, process) { Holders = roots };
             wait.Holders = roots;
-            wait.Suspects = Array.Exists(roots, MayBeOfOtherNode) ? ofOthers : [];
+            wait.Suspects = Array.Exists(roots, root => root.IsOfOtherNode) ? ofOthers : [];
             found[slot!] = wait;
         }
 
@@ -199,9 +198,6 @@ internal sealed class WaitMonitor(
                 );
         return holders;
     }
-
-    private bool MayBeOfOtherNode(RowHolder holder) =>
-        marks.HasLabels ? holder.IsOfOtherNode : holder.Slot is null;
 
     private void ReportBlocking(RowHolder? holder) =>
         health.Report(
@@ -266,14 +262,6 @@ internal sealed class WaitMonitor(
         if (!Interlocked.Exchange(ref _hasLostNode, false) && !isSuspect)
         {
             return;
-        }
-
-        if (!marks.HasLabels)
-        {
-            node.Behaviors.Traps.Report(
-                nameof(Behaviors.LabelSqlTransactions),
-                "A node has stopped responding, and its functions can keep rows locked."
-            );
         }
 
         _lostCheckedAt = Stopwatch.GetTimestamp();

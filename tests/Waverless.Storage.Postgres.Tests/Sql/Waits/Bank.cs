@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Waverless.Hosting;
 using Waverless.Invocations;
+using Waverless.Permissions;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Workflows;
@@ -22,6 +23,9 @@ internal sealed class Bank
 
     private readonly ConcurrentDictionary<string, TaskCompletionSource> _signals = new();
     private readonly ConcurrentQueue<string> _runs = new();
+
+    /// <summary>The other apps that plans can call.</summary>
+    public string[] CalledApps { get; set; } = [];
 
     public int Runs => _runs.Count;
 
@@ -52,6 +56,7 @@ internal sealed class Bank
             f =>
             {
                 f.Post().Rpc().OnMessage().Reads("k_{}").Writes("k_{}");
+                Array.ForEach(CalledApps, called => f.Calls($"{called}/run"));
                 configure?.Invoke(f);
             }
         );

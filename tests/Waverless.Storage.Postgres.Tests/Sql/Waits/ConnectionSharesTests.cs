@@ -8,7 +8,7 @@ namespace Waverless.Storage.Postgres.Sql;
 /// <summary>The distribution of connections among keys, apps and hosts.</summary>
 public sealed class ConnectionSharesTests
 {
-    private readonly ConnectionShares _shares = new(40, hasReserve: true, canOverdraw: true);
+    private readonly ConnectionShares _shares = new(40, canOverdraw: true);
 
     [Fact]
     public void A_key_with_a_queue_leaves_connections_to_another_key_until_both_have_as_many()

@@ -91,38 +91,18 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
         );
 
         Assert.InRange(labels.Distinct().Count(), 1, labelsMax);
-
-        // Release 1.2 reads the id of the run from the label.
-        AssumeEarlierNode();
-        Assert.Matches(
-            @" wv:\w+\.\d+\.\w+\.[0-9a-f]+$",
-            await _host.SqlAsync("SHOW application_name")
-        );
     }
 
     [DeepRunTheory]
     [ExpectsLog(Faults.Peers)]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public async Task A_deadlock_with_a_caller_on_another_node_is_found(
-        bool isPooled,
-        bool hasEarlierNode
-    )
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_deadlock_with_a_caller_on_another_node_is_found(bool isPooled)
     {
         string[] apps = [.. Enumerable.Range(0, 12).Select(number => $"bank{number}")];
-        void AddApps(IWaverlessBuilder waverless) =>
-            Array.ForEach(
-                apps,
-                app =>
-                    _bank.AddTo(waverless.Configure(o => o.Compatibility.DeclareCalls = false), app)
-            );
+        _bank.CalledApps = apps;
+        void AddApps(IWaverlessBuilder waverless) => Array.ForEach(apps, app => _bank.AddTo(waverless, app));
         await StartAsync(isPooled, waverless => AddApps(waverless));
-        if (hasEarlierNode)
-        {
-            AssumeEarlierNode();
-        }
-
         await using var second = await PostgresHost.StartAsync(
             _database,
             waverless => AddApps(waverless)
@@ -314,6 +294,7 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
     [FullRunFact]
     public async Task A_cycle_with_a_concurrency_slot_fails_only_the_holder_of_the_row()
     {
+        _bank.CalledApps = ["one"];
         await StartAsync(configure: w => _bank.AddTo(w, "one", f => f.Concurrency(1)));
 
         var results = await Task.WhenAll(
@@ -329,6 +310,7 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
     [FullRunFact]
     public async Task A_cycle_with_a_named_limit_throttles_the_holder_of_the_row()
     {
+        _bank.CalledApps = ["one"];
         await StartAsync(configure: w =>
             _bank.AddTo(
                 w.AddLimit("api", limit => limit.Concurrency(1)),
@@ -370,7 +352,7 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
     [FullRunFact]
     public async Task Blocked_messages_of_one_key_do_not_hold_back_those_of_another()
     {
-        await StartAsync(configure: w => w.UseDefaults("1.2"), settings: "Maximum Pool Size=8");
+        await StartAsync(settings: "Maximum Pool Size=8");
         await Bank.CallAsync(_host, "row:0");
         await using var holder = await LockRowAsync("report");
 
@@ -405,9 +387,6 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
         );
         Assert.Empty(await AssertConsistentAsync());
     }
-
-    private void AssumeEarlierNode() =>
-        _host.Node.Commits.Contexts.Formats.FindOldest = () => new(FormatLevel.Tagged, "");
 
     private async Task EnqueueAsync(string app, string key, string plan) =>
         await _host

@@ -7,9 +7,6 @@ namespace Waverless.Kv.Logs;
 /// </summary>
 internal interface IStagingLog
 {
-    /// <summary>Whether all nodes that can own a partition read its staged commits.</summary>
-    bool CanStage { get; }
-
     /// <summary>Stores a commit in a function's transaction, and commits that transaction.</summary>
     ValueTask<LogOutcome> StageAsync(
         LogHead head,
