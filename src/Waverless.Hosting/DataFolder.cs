@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Kv;
+using Waverless.Storage.Native;
 using Waverless.Storage.Recovery;
 
 namespace Waverless.Hosting;
@@ -27,7 +28,7 @@ internal static class DataFolder
         var path = Path.GetFullPath(folder, contentRoot);
         try
         {
-            Directory.CreateDirectory(path);
+            FolderSync.Create(path);
 
             // A folder that another process may still use must not be changed before it is locked.
             if (FolderClaim.OwnerOf(NodeFolders.StoreOf(path)) is null)

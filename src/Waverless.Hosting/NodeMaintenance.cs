@@ -6,6 +6,7 @@ using Waverless.Kv;
 using Waverless.Maintenance;
 using Waverless.Nodes;
 using Waverless.Storage;
+using Waverless.Storage.Native;
 
 namespace Waverless.Hosting;
 
@@ -71,7 +72,7 @@ internal sealed class NodeMaintenance(
     {
         // Include the uploads folder in the backup even if there are no uploads yet. A restore then
         // removes any packages that were uploaded after the backup.
-        Directory.CreateDirectory(folders.Uploads);
+        FolderSync.Create(folders.Uploads);
         return rocks.BackupAsync(folder, [(Uploads, folders.Uploads)], ct);
     }
 }

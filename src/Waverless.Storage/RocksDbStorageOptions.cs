@@ -17,8 +17,8 @@ public sealed record RocksDbStorageOptions
     public required string Folder { get; init; }
 
     /// <summary>Kind of failure that acknowledged commits survive.</summary>
-    /// <value>Default: <see cref="StorageDurability.Process"/>.</value>
-    public StorageDurability Durability { get; init; } = StorageDurability.Process;
+    /// <value>Default: <see cref="StorageDurability.Disk"/>.</value>
+    public StorageDurability Durability { get; init; } = StorageDurability.Disk;
 
     /// <summary>Limits of the engine.</summary>
     public StorageLimits Limits { get; init; } = new();

@@ -4,12 +4,13 @@ namespace Waverless.Storage;
 public enum StorageDurability
 {
     /// <summary>
-    /// Commits survive a crash of the process. The log is written to the operating system.
+    /// Commits survive a crash of the process. The log is written to the operating system, so a power
+    /// failure can lose the last commits.
     /// </summary>
     Process,
 
     /// <summary>
-    /// Commits survive a power failure. The log is synced to disk, once for many commits.
+    /// Commits survive a power failure. The log is synced to disk, once for many commits. The default.
     /// </summary>
     Disk,
 }

@@ -98,6 +98,7 @@ internal static class LogId
     public const int HistoryUnusable = 2003;
     public const int HistoryNotWritten = 2004;
     public const int CheckpointFailed = 2005;
+    public const int UnsyncedCommitsLost = 2011;
     public const int LastWriteMissing = 2013;
     public const int ConnectionNotAccepted = 3001;
     public const int ConnectionRefused = 3002;
@@ -143,7 +144,6 @@ internal static class LogId
     public const int DatabaseUnencrypted = 4503;
     public const int DatabaseRestored = 4506;
     public const int PreparingThroughPooler = 4507;
-    public const int PostgresSettingUnknown = 4509;
     public const int PoolerExhausted = 4510;
     public const int ContextNotJoined = 4600;
     public const int LoneSend = 4601;

@@ -5,7 +5,6 @@ using Waverless.Diagnostics;
 using Waverless.Hosting;
 using Waverless.Kv;
 using Waverless.Maintenance;
-using Waverless.Storage;
 using Waverless.Workflows;
 
 // A node for crash tests. --failpoints prints the names of all failpoints, one per line. Otherwise,
@@ -40,8 +39,12 @@ builder.Services.AddWaverless(waverless =>
 
         // By default, a failing event is retried for minutes.
         options.AttemptsMax = 5;
-        options.Durability = builder.Configuration.GetValue<StorageDurability>("durability");
     });
+    if (builder.Configuration.GetValue<bool>("memory"))
+    {
+        waverless.UseMemory();
+    }
+
     Bank.AddTo(waverless);
     Mail.AddTo(waverless);
     Lease.AddTo(waverless);
@@ -50,6 +53,7 @@ builder.Services.AddWaverless(waverless =>
     Album.AddTo(waverless);
     Flows.AddTo(waverless);
     Trip.AddTo(waverless);
+    Orders.AddTo(waverless);
     if (builder.Configuration.GetValue<int?>("partitions") is { } partitions)
     {
         Desk.AddTo(waverless, partitions, builder.Configuration.GetValue<bool>("hold"));

@@ -21,12 +21,7 @@ internal sealed class SpillFolder(string database)
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     public void Add(LogRow row, byte[] data)
     {
-        if (!Directory.Exists(_folder))
-        {
-            Directory.CreateDirectory(_folder);
-            FolderSync.Flush(Path.GetDirectoryName(_folder)!);
-        }
-
+        FolderSync.Create(_folder);
         byte[] content = [.. new byte[sizeof(long)], (byte)row.Kind, .. data];
         BinaryPrimitives.WriteInt64LittleEndian(content, row.Revision);
         AtomicFile.Write(

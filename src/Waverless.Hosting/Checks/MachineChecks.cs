@@ -177,8 +177,10 @@ internal sealed class MachineChecks(NodeFolders folders, NodeDetails facts, Time
             ? new Finding("disk flush", FindingStatus.Ok, found)
             : new Finding("disk flush", FindingStatus.Warning, found)
             {
-                Impact = "With 'Durability: Disk', each write takes at least this long.",
-                Fix = "Put the data folder on a faster disk, or use 'Durability: Process'.",
+                Impact = "Each write takes at least this long, unless 'Durability' is 'Process'.",
+                Fix =
+                    "Put the data folder on a faster disk. 'Durability: Process' avoids the wait, but a "
+                    + "power failure can then lose acknowledged writes.",
             };
     }
 }

@@ -8,6 +8,7 @@ using Waverless.Cluster;
 using Waverless.Cluster.Files;
 using Waverless.Diagnostics;
 using Waverless.Hosting.Cluster;
+using Waverless.Storage.Native;
 using Waverless.Transport.Identity;
 using Waverless.Transport.Joining;
 
@@ -145,6 +146,8 @@ internal sealed class JoinedFolder(string folder)
                 UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
             Directory.CreateDirectory(folder, Owner);
         }
+
+        FolderSync.Flush(Path.GetFullPath("..", Path.GetFullPath(folder)));
     }
 
     private void Write(string name, string text) =>

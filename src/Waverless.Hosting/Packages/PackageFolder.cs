@@ -36,7 +36,7 @@ internal sealed class PackageFolder(
     /// <exception cref="IOException">The disk is full or has failed.</exception>
     public async Task StoreAsync(AppPackage package, CancellationToken ct)
     {
-        Folders.Create(package.Manifest.Name);
+        CreateFolder(package.Manifest.Name);
         await WriteAsync(ZipOf(package), PackageZip.Pack(package), ct);
     }
 
@@ -166,6 +166,7 @@ internal sealed class PackageFolder(
         if (HasCurrent(app))
         {
             DiskFiles.Replace(CurrentOf(app), Path.Combine(FolderOf(app), SupersededFile));
+            SyncNames(FolderOf(app));
         }
     }
 
@@ -195,7 +196,7 @@ internal sealed class PackageFolder(
         CancellationToken ct
     )
     {
-        Folders.Create(app);
+        CreateFolder(app);
         foreach (var (version, zip) in versions)
         {
             await WriteAsync(ZipOf(app, version.Hash!), zip, ct);
@@ -315,6 +316,22 @@ internal sealed class PackageFolder(
         }
 
         DiskFiles.Replace(temporary, path);
+        SyncNames(Path.GetDirectoryName(path)!);
+    }
+
+    private void CreateFolder(string app)
+    {
+        Folders.Create(app);
+        SyncNames(folder);
+        SyncNames(Path.GetDirectoryName(folder)!);
+    }
+
+    private void SyncNames(string path)
+    {
+        if (!IsTemporary)
+        {
+            FolderSync.Flush(path);
+        }
     }
 }
 

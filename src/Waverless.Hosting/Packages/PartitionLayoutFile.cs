@@ -79,7 +79,7 @@ internal sealed class PartitionLayoutFile(string folder, ILogger logger) : IPart
 
         try
         {
-            Directory.CreateDirectory(folder);
+            FolderSync.Create(folder);
             AtomicFile.Write(
                 _file,
                 JsonSerializer.SerializeToUtf8Bytes(

@@ -24,7 +24,7 @@ internal sealed class RemovalFiles(string? folder)
     {
         if (folder is not null)
         {
-            Directory.CreateDirectory(folder);
+            FolderSync.Create(folder);
             AtomicFile.Write(
                 Path.Combine(
                     folder,

@@ -11,6 +11,7 @@ using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
 using Waverless.Storage.Backups;
+using Waverless.Storage.Native;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Log;
 using Waverless.Storage.Postgres.Sending;
@@ -63,7 +64,7 @@ internal static class StoreDetachment
         await SetOwnerAsync(connections, Self, ct);
         try
         {
-            Directory.CreateDirectory(dataFolder);
+            FolderSync.Create(dataFolder);
             return await CopyAsync(cluster, dataFolder, ct);
         }
         finally
@@ -190,11 +191,7 @@ internal static class StoreDetachment
             TimeProvider.System,
             NullLogger.Instance
         );
-        var log = new PostgresLog(
-            cluster.Connections,
-            resolver,
-            new NodeId(Self)
-        );
+        var log = new PostgresLog(cluster.Connections, resolver, new NodeId(Self));
         int[] shards = [.. Enumerable.Range(0, IClusterRegistry.ShardCount)];
         var all = await log.FindAsync(shards, ct);
         List<KvEntry> records = [];

@@ -145,7 +145,7 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
     private string CreateCheckpoint(string parent)
     {
         FolderCopy.Delete(parent);
-        Directory.CreateDirectory(parent);
+        FolderSync.Create(parent);
         var checkpoint = Path.Combine(parent, $"{++_checkpoints}");
         database.Tables.Checkpoint(checkpoint);
         return checkpoint;

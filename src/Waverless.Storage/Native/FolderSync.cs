@@ -12,6 +12,23 @@ internal static class FolderSync
     /// <summary><c>FILE_FLAG_BACKUP_SEMANTICS</c>, which Windows requires to open a folder.</summary>
     private const FileOptions OpensFolder = (FileOptions)0x0200_0000;
 
+    /// <summary>Creates a folder and its missing parents, and syncs their names to disk.</summary>
+    /// <exception cref="IOException">A folder cannot be created or synced.</exception>
+    /// <exception cref="UnauthorizedAccessException">The process may not create a folder.</exception>
+    public static void Create(string folder)
+    {
+        List<string> parents = [];
+        var missing = new DirectoryInfo(folder);
+        while (missing is { Exists: false, Parent: { } parent })
+        {
+            parents.Add(parent.FullName);
+            missing = parent;
+        }
+
+        Directory.CreateDirectory(folder);
+        parents.ForEach(Flush);
+    }
+
     /// <summary>Syncs the file names in a folder to disk.</summary>
     /// <exception cref="IOException">The sync failed.</exception>
     public static void Flush(string folder)

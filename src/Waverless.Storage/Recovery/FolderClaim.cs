@@ -44,7 +44,7 @@ internal sealed class FolderClaim : IDisposable
             );
         }
 
-        Directory.CreateDirectory(Folder);
+        FolderSync.Create(Folder);
         _resolved = RealPath.Resolve(Folder) ?? Folder;
     }
 

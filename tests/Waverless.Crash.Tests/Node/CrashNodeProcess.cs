@@ -54,7 +54,7 @@ internal sealed class CrashNodeProcess : IAsyncDisposable
     /// <param name="durability">Process or Disk.</param>
     /// <param name="failpoint">Failpoint in the form <c>Name:N</c>. Null for none.</param>
     /// <param name="arguments">Further arguments of the program.</param>
-    public static async Task<CrashNodeProcess?> StartAsync(
+    public static Task<CrashNodeProcess?> StartAsync(
         string folder,
         string? failpoint,
         string durability,
@@ -67,35 +67,19 @@ internal sealed class CrashNodeProcess : IAsyncDisposable
             environment[Variable] = failpoint;
         }
 
-        var child = ChildProcess.Start(
-            Program,
-            [
-                .. new[] { "--data", DataOf(folder) },
-                .. new[] { "--backups", Path.Combine(folder, "backups") },
-                .. new[] { "--durability", durability },
-                .. arguments,
-            ],
+        return LaunchAsync(
+            folder,
+            [$"--Waverless:Durability={durability}", .. arguments],
             environment
         );
-        try
-        {
-            const string Announced = "listens on ";
-            var line = await child.WaitForLineAsync(Announced);
-            var start = line.IndexOf(Announced, StringComparison.Ordinal) + Announced.Length;
-            return new CrashNodeProcess(child, new Uri(line[start..]));
-        }
-        catch (InvalidOperationException) when (failpoint is not null && child.HasExited)
-        {
-            Assert.True(await child.WaitForExitAsync() == KilledExitCode, child.Output);
-            await child.DisposeAsync();
-            return null;
-        }
-        catch
-        {
-            await child.DisposeAsync();
-            throw;
-        }
     }
+
+    /// <summary>Starts a node without a failpoint. It has the default durability.</summary>
+    public static async Task<CrashNodeProcess> StartAsync(
+        string folder,
+        string[] arguments,
+        IReadOnlyDictionary<string, string> environment
+    ) => (await LaunchAsync(folder, arguments, environment))!;
 
     /// <summary>Runs a node until the work that it resumes at its start reaches a failpoint.</summary>
     public static async Task CrashAsync(string folder, string failpoint, params string[] arguments)
@@ -115,6 +99,42 @@ internal sealed class CrashNodeProcess : IAsyncDisposable
     {
         Http.Dispose();
         await Child.DisposeAsync();
+    }
+
+    private static async Task<CrashNodeProcess?> LaunchAsync(
+        string folder,
+        string[] arguments,
+        IReadOnlyDictionary<string, string> environment
+    )
+    {
+        var child = ChildProcess.Start(
+            Program,
+            [
+                .. new[] { "--data", DataOf(folder) },
+                .. new[] { "--backups", Path.Combine(folder, "backups") },
+                .. arguments,
+            ],
+            environment
+        );
+        try
+        {
+            const string Announced = "listens on ";
+            var line = await child.WaitForLineAsync(Announced);
+            var start = line.IndexOf(Announced, StringComparison.Ordinal) + Announced.Length;
+            return new CrashNodeProcess(child, new Uri(line[start..]));
+        }
+        catch (InvalidOperationException)
+            when (environment.ContainsKey(Variable) && child.HasExited)
+        {
+            Assert.True(await child.WaitForExitAsync() == KilledExitCode, child.Output);
+            await child.DisposeAsync();
+            return null;
+        }
+        catch
+        {
+            await child.DisposeAsync();
+            throw;
+        }
     }
 
     private static string DataOf(string folder) => Path.Combine(folder, "data");

@@ -10,7 +10,7 @@ internal abstract class Load
     private int _last;
 
     /// <summary>Numbers of the answered calls.</summary>
-    protected HashSet<int> Acknowledged
+    public HashSet<int> Acknowledged
     {
         get
         {

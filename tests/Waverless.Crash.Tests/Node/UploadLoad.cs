@@ -1,8 +1,10 @@
+using System.Globalization;
 using System.IO.Compression;
+using System.Text.RegularExpressions;
 
 namespace Waverless.Crash.Node;
 
-/// <summary>Uploads versions of an app. After a crash, one of them must be active.</summary>
+/// <summary>Uploads versions of an app. After a crash, no acknowledged upload may be undone.</summary>
 internal sealed class UploadLoad : Load
 {
     public override async Task VerifyAsync(HttpClient http)
@@ -10,6 +12,13 @@ internal sealed class UploadLoad : Load
         if (Acknowledged.Count > 0)
         {
             Assert.True(await Calls.PostAsync(http, "/ledger/note", "1"), "no ledger");
+            var app = await http.GetStringAsync("/_waverless/api/v1/apps/ledger");
+            var version = Regex.Match(app, @"# version (\d+)").Groups[1].Value;
+            Assert.InRange(
+                int.Parse(version, CultureInfo.InvariantCulture),
+                Acknowledged.Max(),
+                Last
+            );
         }
     }
 

@@ -4,6 +4,7 @@ using Waverless.Hosting.Api;
 using Waverless.Hosting.Cluster;
 using Waverless.Kv;
 using Waverless.Maintenance;
+using Waverless.Storage.Native;
 
 namespace Waverless.Hosting.Views;
 
@@ -38,7 +39,7 @@ internal sealed class BackupView(
 
         try
         {
-            Directory.CreateDirectory(parent);
+            FolderSync.Create(parent);
             var report = await store.BackupAsync(Path.Combine(Path.GetFullPath(parent), name), ct);
             return ApiJson.ResponseOf(Describe(report, name));
         }
