@@ -98,9 +98,7 @@ public static class WaverlessPostgresExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
-        services.AddSingleton(
-            new PackageSection("Postgres", CreateShape)
-        );
+        services.AddSingleton(new PackageSection("Postgres", CreateShape));
         services
             .AddOptions<PostgresOptions>()
             .Configure<IServiceProvider>(

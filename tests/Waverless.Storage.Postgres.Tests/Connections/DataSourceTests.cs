@@ -307,7 +307,9 @@ public sealed class DataSourceTests
         Assert.Contains("Did you mean 'Address'?", refusal.Message, StringComparison.Ordinal);
 
         Task<PostgresHost> StartAsync() =>
-            PostgresHost.StartAsync(w => w.UsePostgres().Services.AddSingleton<IConfiguration>(configuration));
+            PostgresHost.StartAsync(w =>
+                w.UsePostgres().Services.AddSingleton<IConfiguration>(configuration)
+            );
     }
 
     [Theory]

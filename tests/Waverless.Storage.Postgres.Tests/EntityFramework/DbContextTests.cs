@@ -264,9 +264,7 @@ public sealed class DbContextTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_self_configuring_context_works_in_functions(
-        bool retries
-    )
+    public async Task A_self_configuring_context_works_in_functions(bool retries)
     {
         await StartAsync(services =>
             services

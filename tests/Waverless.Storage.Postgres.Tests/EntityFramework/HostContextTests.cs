@@ -44,7 +44,9 @@ public sealed class HostContextTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_send_without_a_transaction_is_refused_while_changes_are_unsaved(bool isOfFactory)
+    public async Task A_send_without_a_transaction_is_refused_while_changes_are_unsaved(
+        bool isOfFactory
+    )
     {
         await using (var db = Create(isOfFactory))
         {

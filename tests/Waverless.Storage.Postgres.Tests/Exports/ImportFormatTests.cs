@@ -223,7 +223,9 @@ public sealed class ImportFormatTests
             Assert.Equal(expected, await ReadAsync(tenants));
         }
 
-        await copy.Services.GetRequiredService<IFlowControl>().ResumeAsync(FlowTarget.ForApp("desk"));
+        await copy
+            .Services.GetRequiredService<IFlowControl>()
+            .ResumeAsync(FlowTarget.ForApp("desk"));
         await copy.AdvanceAsync(TimeSpan.FromDays(1));
         Assert.Equal("late", await copy.Store("desk").GetTextAsync("note"));
 

@@ -212,7 +212,8 @@ public sealed class RoundTripTests
                     ? Desk.Get<IAppExports>().ImportAsync("desk", file, options, progress)
                     : Desk.Tenants.ImportAsync("acme", file, options, progress)
             );
-            await Desk.Get<IFlowControl>().ResumeAsync(isApp ? FlowTarget.ForApp("desk") : FlowTarget.ForKey("acme"));
+            await Desk.Get<IFlowControl>()
+                .ResumeAsync(isApp ? FlowTarget.ForApp("desk") : FlowTarget.ForKey("acme"));
         }
 
         public async Task<List<string>> DescribeAsync(bool hasWork)

@@ -70,7 +70,10 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
         string isolation = "READ COMMITTED"
     )
     {
-        var slot = new ConnectionSlot(new("shop", "order")) { Isolation = IsolationLevel.ReadCommitted };
+        var slot = new ConnectionSlot(new("shop", "order"))
+        {
+            Isolation = IsolationLevel.ReadCommitted,
+        };
         await _connections.OpenAsync(
             slot,
             _connections.Node.Sources.Functions.CreateConnection(),

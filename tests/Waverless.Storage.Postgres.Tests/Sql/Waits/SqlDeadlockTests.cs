@@ -101,7 +101,8 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
     {
         string[] apps = [.. Enumerable.Range(0, 12).Select(number => $"bank{number}")];
         _bank.CalledApps = apps;
-        void AddApps(IWaverlessBuilder waverless) => Array.ForEach(apps, app => _bank.AddTo(waverless, app));
+        void AddApps(IWaverlessBuilder waverless) =>
+            Array.ForEach(apps, app => _bank.AddTo(waverless, app));
         await StartAsync(isPooled, waverless => AddApps(waverless));
         await using var second = await PostgresHost.StartAsync(
             _database,
