@@ -132,7 +132,7 @@ public sealed class SettingFormTests : IDisposable
 
     [Theory]
     [InlineData("Http:ApiKeys:0=sesame", "MapWaverless.")]
-    [InlineData("Http:OwnsRoot=true Telemetry:LokiTenant=a", "MapWaverless or AddTelemetry.")]
+    [InlineData("Telemetry:LokiTenant=a", "MapWaverless or AddTelemetry.")]
     [InlineData("Scripts:Any=1", "AddScripts.")]
     [ExpectsLog(LogId.SettingDoubtful)]
     public async Task A_setting_of_a_feature_that_the_host_lacks_is_logged(

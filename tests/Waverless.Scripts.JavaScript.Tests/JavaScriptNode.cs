@@ -64,11 +64,11 @@ public sealed class JavaScriptNode : IAsyncLifetime
         await (await DeployAsync(Wrap(body))).CallAsync("run", json);
 
     /// <summary>Like <see cref="CallAsync"/>, with the rules of a script that 1.1.0 has stored.</summary>
-    internal async Task<string> CallUntypedAsync(string body, string? json = null) =>
-        await (await DeployUntypedAsync(Wrap(body))).CallAsync("run", json);
-
-    internal Task<DeployedScript> DeployUntypedAsync(string source) =>
-        DeployAsync(Script.JavaScript(source).WithFile("waverless.defaults", "1.1"));
+    internal async Task<string> CallUntypedAsync(string body, string? json = null)
+    {
+        var script = Script.JavaScript(Wrap(body)).WithFile("waverless.defaults", "1.1");
+        return await (await DeployAsync(script)).CallAsync("run", json);
+    }
 
     /// <summary>Returns the reason why the script is not deployed.</summary>
     internal async Task<string> RefuseAsync(Script script)

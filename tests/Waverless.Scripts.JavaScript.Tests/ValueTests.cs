@@ -18,9 +18,12 @@ public sealed class ValueTests(JavaScriptNode node)
     [InlineData("1e-999", "ExactNumber")]
     [InlineData("\"\\\"9007199254740993\\ud800\\u0000😀\"", "String")]
     [InlineData("""{"__proto__":{"a":[null,9007199254740993]}}""", "Object")]
-    public async Task A_value_survives_the_input_the_store_and_the_result(string json, string type)
+    public async Task A_value_of_an_untyped_script_survives_the_input_the_store_and_the_result(
+        string json,
+        string type
+    )
     {
-        var result = await node.CallAsync(
+        var result = await node.CallUntypedAsync(
             """
             await context.store.set("a", input);
             const value = await context.store.get("a");

@@ -136,7 +136,7 @@ public sealed class ConfinedGuestTests
             w.ConfineApps(App, allow => (isGranted ? allow.Loops() : allow).Calls("host/tell"))
                 .AddFunction("host/tell", (string text) => told.TrySetResult(text), f => f.Rpc())
         );
-        const string Yaml = "fns: {run: {messages: , sends: [run]}}";
+        const string Yaml = "fns: {run: {messages: , sends: [run], calls: [host/tell]}}";
         const string Hours = @"\00\00\00\08\00\00\00\00\00\00\01\00\00\00\00";
 
         var timer = await node.RunAsync(
@@ -189,7 +189,13 @@ public sealed class ConfinedGuestTests
             )
         );
         Assert.Equal(key, await seen.Reader.ReadAsync());
-        await node.RunAsync(Module(Rpc, data, Import("call", 0, 8, 0, 0, 8, 9, 0, 999)));
+        await node.RunAsync(
+            Module(
+                "fns: {run: {rpc: , calls: [host/see]}}",
+                data,
+                Import("call", 0, 8, 0, 0, 8, 9, 0, 999)
+            )
+        );
         Assert.Equal(!isGranted, await seen.Reader.ReadAsync() == App);
     }
 

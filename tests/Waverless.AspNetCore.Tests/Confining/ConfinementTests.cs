@@ -151,7 +151,12 @@ public sealed class ConfinementTests
     {
         await using var node = await StartAsync(Confine);
 
-        Assert.Equal("7", await node.RunAsync(Caller(Rpc, "prices/quote")));
+        Assert.Equal(
+            "7",
+            await node.RunAsync(
+                Caller("fns: {run: {rpc: , calls: [prices/quote]}}", "prices/quote")
+            )
+        );
         Assert.Contains("allow.Calls", await node.RunAsync(Caller(Rpc, "billing/refund")));
         Assert.Contains("allow.Calls", await node.RunAsync(Caller(Rpc, "billing/absent")));
         Assert.Contains(
@@ -255,7 +260,12 @@ public sealed class ConfinementTests
             .CheckHealthAsync(check => check.Tags.Contains("ready"));
         Assert.Equal(HealthStatus.Degraded, health.Status);
         Assert.Contains(App, string.Concat(health.Entries.Values.Select(one => one.Description)));
-        Assert.Equal("7", await node.RunAsync(Caller(Rpc, "prices/quote")));
+        Assert.Equal(
+            "7",
+            await node.RunAsync(
+                Caller("fns: {run: {rpc: , calls: [prices/quote]}}", "prices/quote")
+            )
+        );
         var refused = await Assert.ThrowsAnyAsync<Exception>(() =>
             node.Services.GetRequiredService<IApps>().RollBackAsync(App)
         );

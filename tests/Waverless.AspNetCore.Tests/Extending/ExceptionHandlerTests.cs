@@ -16,7 +16,7 @@ namespace Waverless.AspNetCore.Extending;
 public sealed class ExceptionHandlerTests
 {
     // Event of the middleware of ASP.NET Core.
-    private const int UnhandledException = 1;
+    internal const int UnhandledException = 1;
     private const string Handled = "422 Account 7 is closed. 7 a,b cause stored=";
 
     [Theory]

@@ -179,7 +179,7 @@ public sealed class MiddlewareRuntimeTests
                 _seen.Enqueue(_ambient.Value ?? "");
                 return next(context);
             },
-            $$"""fns: { {{function}}: {rpc: , kvs: {"1": [get]} } }"""
+            $$"""fns: { {{function}}: {rpc: , calls: [other/echo], kvs: {"1": [get]} } }"""
         );
         await node
             .Services.GetRequiredService<Nodes.Node>()

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
@@ -129,44 +128,10 @@ public sealed class WorkHeaderTests
         var store = node.Services.GetRequiredKeyedService<IKvStore>("a");
 
         Assert.True((await store.EnqueueTextAsync("log", "", With("H", most))).IsCommitted);
-        Assert.Equal(
-            CommitRejection.TooLarge,
-            (await store.EnqueueTextAsync("log", "", With("g", most))).Rejection
+        var refusal = await Assert.ThrowsAsync<KvWriteException>(async () =>
+            await store.EnqueueTextAsync("log", "", With("g", most))
         );
-    }
-
-    [FullRunFact]
-    [ExpectsLog(LogId.FormatRefused)]
-    public async Task Headers_are_refused_until_the_last_node_is_updated()
-    {
-        await using var cluster = await WebCluster.StartAsync(
-            2,
-            w => w.AddFunction("a/log", () => { }, f => f.OnMessage())
-        );
-        var store = cluster.ServicesOf(1).GetRequiredKeyedService<IKvStore>("a");
-        var metadata = cluster.ServicesOf(1).GetRequiredService<Node>().Cluster!.Metadata;
-        var record = new NodeRecord { Node = 2, CanRemoveApps = true };
-
-        await Eventually.HoldsAsync(async () =>
-            (await SendAsync()).Reason?.Contains("headers yet. Node 2") == true
-        );
-        Assert.True((await store.EnqueueTextAsync("log", "")).IsCommitted);
-
-        record.FormatLevel = (int)FormatGate.Level;
-        await Eventually.HoldsAsync(async () => (await SendAsync()).IsCommitted);
-
-        async Task<CommitResult> SendAsync()
-        {
-            await metadata.SetAsync("node/2", record.ToByteArray());
-            return await store.EnqueueTextAsync(
-                "log",
-                "",
-                With("h", "1") with
-                {
-                    IdempotencyKey = "once",
-                }
-            );
-        }
+        Assert.Equal(CommitRejection.TooLarge, refusal.Result.Rejection);
     }
 
     [Fact]

@@ -154,19 +154,20 @@ public sealed class AdmissionTests
         );
         for (var call = 0; call < 2 * FunctionStatistics.SamplesMin; call++)
         {
-            await node.Client.PostAsync("/app/wait", new StringContent("no"));
+            await node.Client.PostAsync("/app/wait?isLong=no", null);
         }
 
         using (var client = new TcpClient())
         {
             await client.ConnectAsync(node.Address.Host, node.Address.Port);
-            var request = "POST /app/wait HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nyes";
+            var request =
+                "POST /app/wait?isLong=yes HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n";
             await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(request));
             await entered.Task;
         }
 
         Assert.True(await ended.Task);
-        var response = await node.Client.PostAsync("/app/wait", new StringContent("no"));
+        var response = await node.Client.PostAsync("/app/wait?isLong=no", null);
         Assert.True(response.IsSuccessStatusCode);
     }
 

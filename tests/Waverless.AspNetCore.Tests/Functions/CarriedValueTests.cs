@@ -7,6 +7,7 @@ using Waverless.AspNetCore.Hosts;
 using Waverless.Events;
 using Waverless.Hosting;
 using Waverless.Invocations;
+using Waverless.Permissions;
 using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Functions;
@@ -150,7 +151,7 @@ public sealed class CarriedValueTests
                     await context.EnqueueTextAsync("mail/send", "x");
                     await context.SetTextAsync("order", "x");
                 },
-                f => f.Post().Writes("order").Sends("mail/send")
+                f => f.Post().Writes("order").Sends("mail/send").Calls("stock/check")
             )
             .AddFunction("shop/pack", (Tenant tenant) => See("key", tenant), f => f.OnSet("order"))
             .AddFunction("stock/check", (Tenant tenant) => See("call", tenant), f => f.Rpc())

@@ -39,7 +39,7 @@ public sealed class FailureDetailsTests(SharedNodes nodes) : IClassFixture<Share
     }
 
     [Fact]
-    [ExpectsLog(LogId.FunctionThrew)]
+    [ExpectsLog(LogId.FunctionThrew, Extending.ExceptionHandlerTests.UnhandledException)]
     public async Task In_development_every_caller_sees_error_details()
     {
         await using var node = await FailingAsync("Development");
@@ -80,7 +80,7 @@ public sealed class FailureDetailsTests(SharedNodes nodes) : IClassFixture<Share
 
         using var response = await node.Client.PostAsync(
             "/shop/count",
-            new StringContent("""{"tea":"many"}""")
+            new StringContent("""{"tea":"many"}""", null, "application/json")
         );
 
         var problem = await response.ProblemAsync(400, "bad_payload");

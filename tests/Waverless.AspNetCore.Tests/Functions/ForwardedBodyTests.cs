@@ -51,10 +51,10 @@ public sealed class ForwardedBodyTests
     private void Add(IWaverlessBuilder waverless)
     {
         waverless
-            .AddFunction("text/length", (string text) => text.Length)
+            .AddFunction("text/length", (byte[] body) => body.Length)
             .AddFunction(
                 "text/hasty",
-                (string text) => text,
+                (byte[] body) => body,
                 f => f.Post().Timeout(TimeSpan.FromMilliseconds(100))
             );
         waverless.Services.AddSingleton<TransportLayer>(inner => new Recorder(inner, _streams));

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
@@ -57,7 +58,7 @@ public sealed class FunctionMethodsTests
             w.AddFunction("app/get", (string q) => "answer " + q, f => f.Get())
         );
 
-        var response = await node.Client.SendAsync(new(HttpMethod.Head, "/app/get?q"));
+        var response = await node.Client.SendAsync(new(HttpMethod.Head, "/app/get?q=q"));
 
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
         Assert.Equal(8, response.Content.Headers.ContentLength);
@@ -84,7 +85,11 @@ public sealed class FunctionMethodsTests
     public async Task PUT_PATCH_and_DELETE_pass_their_body_to_the_function(HttpVerb verb)
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.AddFunction("app/it", (string body) => "got " + body, f => f.Http(verb))
+            w.AddFunction(
+                "app/it",
+                (byte[] body) => "got " + Encoding.UTF8.GetString(body),
+                f => f.Http(verb)
+            )
         );
         var method = new HttpMethod(verb.ToString().ToUpperInvariant());
 
@@ -104,7 +109,7 @@ public sealed class FunctionMethodsTests
                 context =>
                     ValueTask.FromResult(
                         InvocationResult.Completed(
-                            System.Text.Encoding.UTF8.GetBytes(context.Trigger.ToString())
+                            Encoding.UTF8.GetBytes(context.Trigger.ToString())
                         )
                     )
             )

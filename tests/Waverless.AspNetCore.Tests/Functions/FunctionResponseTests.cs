@@ -185,7 +185,10 @@ public sealed class FunctionResponseTests
         Assert.Equal(HttpStatusCode.Created, added.StatusCode);
         Assert.Equal("/hr/claims/1", added.Headers.Location?.ToString());
         Assert.Equal(["a", "b"], added.Headers.GetValues("X-Tag"));
-        Assert.Equal("application/json", added.Content.Headers.ContentType?.ToString());
+        Assert.Equal(
+            "application/json; charset=utf-8",
+            added.Content.Headers.ContentType?.ToString()
+        );
         Assert.Equal("""{"text":"taxi"}""", await added.Content.ReadAsStringAsync());
         Assert.Equal(HttpStatusCode.NotFound, missing.StatusCode);
         var problem = JsonNode.Parse(await missing.Content.ReadAsStringAsync());

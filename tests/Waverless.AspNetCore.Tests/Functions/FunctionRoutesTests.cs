@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
@@ -11,7 +12,9 @@ public sealed class FunctionRoutesTests(SharedNodes nodes) : IClassFixture<Share
     [Fact]
     public async Task A_POST_passes_its_body_to_the_function_and_returns_the_response()
     {
-        await using var node = await GreeterAsync();
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddFunction("hello/greet", (byte[] name) => $"hello {Encoding.UTF8.GetString(name)}")
+        );
 
         var response = await node.Client.PostAsync("/hello/greet", new StringContent("you"));
 
@@ -26,7 +29,7 @@ public sealed class FunctionRoutesTests(SharedNodes nodes) : IClassFixture<Share
     {
         await using var node = await GreeterAsync();
 
-        Assert.Equal("hello x", await node.Client.GetStringAsync("/hell%6F/gr%65et?x"));
+        Assert.Equal("hello x", await node.Client.GetStringAsync("/hell%6F/gr%65et?name=x"));
     }
 
     [Fact]
@@ -78,6 +81,7 @@ public sealed class FunctionRoutesTests(SharedNodes nodes) : IClassFixture<Share
     {
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction("hello/inner", () => "in", f => f.Rpc())
+                .AddFunction("hello/outer", () => "out")
         );
 
         var response = await node.Client.GetAsync("/hello/inner");

@@ -20,11 +20,11 @@ public sealed class OwnRoutesTests(SharedNodes nodes) : IClassFixture<SharedNode
     [InlineData("GET", "/hr/employees/7/claims?page=2", null, "7 page 2")]
     [InlineData("POST", "/hr/employees/7/claims", """{"Text":"taxi"}""", "7 taxi")]
     [InlineData("DELETE", "/hr/employees/7/claims", null, "deleted 7")]
-    [InlineData("GET", "/people/ada%20l/ActivE", null, "ada l Active")]
+    [InlineData("GET", "/people/ada%20l/Active", null, "ada l Active")]
     [InlineData("GET", "/hr/files/a/b.txt", null, "a/b.txt")]
     [InlineData("GET", "/hr/find/5", null, "5")]
     [InlineData("GET", "/hr/find?id=6", null, "6")]
-    [InlineData("PUT", "/hr/notes/7?text=query", "body", "7 body")]
+    [InlineData("PUT", "/hr/notes/7?text=query", "\"body\"", "7 body")]
     public async Task Route_values_query_and_body_bind_to_their_parameters(
         string method,
         string path,
@@ -59,7 +59,7 @@ public sealed class OwnRoutesTests(SharedNodes nodes) : IClassFixture<SharedNode
     public async Task Route_values_query_headers_and_body_are_forwarded_to_another_node()
     {
         await using var cluster = await WebCluster.StartAsync(2, Add);
-        using var request = Request("POST", "/hr/everything/7?page=3", "text");
+        using var request = Request("POST", "/hr/everything/7?page=3", "\"text\"");
         request.Headers.Add("X-Tenant", "acme");
 
         using var response = await cluster.Clients[0].SendAsync(request);
@@ -81,7 +81,7 @@ public sealed class OwnRoutesTests(SharedNodes nodes) : IClassFixture<SharedNode
                 ),
             host: SignIn
         );
-        using var request = Request("POST", "/hr/later/7?page=2", "text");
+        using var request = Request("POST", "/hr/later/7?page=2", "\"text\"");
         request.Headers.Add("X-User", "ada");
         request.Headers.Add("Prefer", "respond-async");
 
@@ -116,7 +116,7 @@ public sealed class OwnRoutesTests(SharedNodes nodes) : IClassFixture<SharedNode
 
     [Theory]
     [InlineData("GET", "/hr", null, "all")]
-    [InlineData("POST", "/hr", "ada", "added ada")]
+    [InlineData("POST", "/hr", "\"ada\"", "added ada")]
     [InlineData("GET", "/hr/7", null, "7")]
     public async Task An_empty_route_is_the_path_of_the_app(
         string method,
@@ -330,13 +330,7 @@ public sealed class OwnRoutesTests(SharedNodes nodes) : IClassFixture<SharedNode
     private static HttpRequestMessage Request(string method, string path, string? body = null) =>
         new(new HttpMethod(method), path)
         {
-            Content = body is null
-                ? null
-                : new StringContent(
-                    body,
-                    Encoding.UTF8,
-                    body[0] == '{' ? "application/json" : "text/plain"
-                ),
+            Content = body is null ? null : new StringContent(body, null, "application/json"),
         };
 
     private sealed record Claimed(string Text);

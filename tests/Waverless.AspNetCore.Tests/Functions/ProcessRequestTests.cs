@@ -17,7 +17,7 @@ public sealed class ProcessRequestTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionOutput)]
-    public async Task A_process_reads_the_request_in_sync_and_async_calls_but_no_headers_in_a_replay()
+    public async Task A_process_reads_the_request_in_sync_and_async_calls_but_is_not_replayed_without_its_headers()
     {
         await using var node = await DirectNode.StartAsync();
         await DirectNode.DeployAsync(node.Client, "tested", DirectNode.Package(manifest: Manifest));
@@ -49,10 +49,10 @@ public sealed class ProcessRequestTests
         );
         Assert.DoesNotContain("secret", entry.GetRawText(), StringComparison.Ordinal);
 
-        // A replay has the method, path and query, but no headers.
+        // The history has the method, path and query, but no headers.
         using var again = await node.Client.PostAsync($"{Invocations}/{id}/replay", null);
         var text = await again.Content.ReadAsStringAsync();
-        Assert.Contains("x-tenant", text, StringComparison.Ordinal);
+        Assert.Contains("that were not recorded", text, StringComparison.Ordinal);
     }
 
     [FullRunFact]

@@ -32,6 +32,7 @@ public sealed class QueryParametersTests(SharedNodes nodes) : IClassFixture<Shar
             { "amount", "1,234.5" },
             { "amount", "1%2C5e1" },
             { "day", "Friday" },
+            { "day", "friday" },
             { "day", "5" },
             { "day", "Freitag" },
             { "date", "2026-02-28" },
@@ -110,12 +111,10 @@ public sealed class QueryParametersTests(SharedNodes nodes) : IClassFixture<Shar
 
     [FullRunTheory]
     [InlineData("GET", "/shop/order?id=7", null, "7")]
-    [InlineData("GET", "/shop/order?7", null, "7")]
-    [InlineData("POST", "/shop/order", "7", "7")]
-    [InlineData("POST", "/shop/order?id=5", "7", "7")]
+    [InlineData("POST", "/shop/order?id=5", "7", "5")]
     [InlineData("POST", "/shop/order?id=7", null, "7")]
     [InlineData("GET", "/shop/page?from=3", null, "3 Small")]
-    [InlineData("GET", "/shop/page?size=large&from=3&utm=x", null, "3 Large")]
+    [InlineData("GET", "/shop/page?size=Large&from=3&utm=x", null, "3 Large")]
     [InlineData("POST", "/shop/page?from=3", "ignored", "3 Small")]
     [InlineData("PUT", "/shop/change?id=7", """{"item":"tea"}""", "7 tea")]
     [InlineData("PUT", "/shop/change?id=7", null, "7 nothing")]
@@ -141,7 +140,7 @@ public sealed class QueryParametersTests(SharedNodes nodes) : IClassFixture<Shar
     [Theory]
     [InlineData("GET", "/shop/order?id=7", null, "7")]
     [InlineData("POST", "/shop/order?id=7", null, "7")]
-    [InlineData("GET", "/shop/page?from=3&size=large", null, "3 Large")]
+    [InlineData("GET", "/shop/page?from=3&size=Large", null, "3 Large")]
     [InlineData("PUT", "/shop/change?id=7", """{"item":"tea"}""", "7 tea")]
     public async Task A_respond_async_request_binds_the_same_parameters(
         string method,
@@ -224,7 +223,7 @@ public sealed class QueryParametersTests(SharedNodes nodes) : IClassFixture<Shar
         );
         using var request = new HttpRequestMessage(
             new HttpMethod(method),
-            "/shop/own?id=7&size=large"
+            "/shop/own?id=7&size=Large"
         )
         {
             Content = body is null ? null : new StringContent(body),

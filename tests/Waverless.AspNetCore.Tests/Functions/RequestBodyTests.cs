@@ -117,7 +117,7 @@ public sealed class RequestBodyTests(SharedNodes nodes) : IClassFixture<SharedNo
     public async Task A_body_sent_in_pieces_is_received_completely()
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.AddFunction("app/echo", (string body) => body)
+            w.AddFunction("app/echo", (byte[] body) => body)
         );
         using var client = new TcpClient();
         await client.ConnectAsync(node.Address.Host, node.Address.Port);
@@ -244,7 +244,8 @@ public sealed class RequestBodyTests(SharedNodes nodes) : IClassFixture<SharedNo
         w =>
             w.AddFunction(
                 "app/describe",
-                (Payload p) => p.IsPresent ? $"{p.Bytes.Length} bytes" : "none",
+                (FunctionContext c) =>
+                    c.Payload.IsPresent ? $"{c.Payload.Bytes.Length} bytes" : "none",
                 f => f.Get().Post().Body(bodyMax)
             );
 

@@ -171,8 +171,14 @@ public sealed class ResponseWritingTests
             w.AddFunction("app/add", (int[] numbers) => numbers.Sum())
         );
 
-        var good = await node.Client.PostAsync("/app/add", new StringContent("[1,2]"));
-        var bad = await node.Client.PostAsync("/app/add", new StringContent("[1,"));
+        var good = await node.Client.PostAsync(
+            "/app/add",
+            new StringContent("[1,2]", null, "application/json")
+        );
+        var bad = await node.Client.PostAsync(
+            "/app/add",
+            new StringContent("[1,", null, "application/json")
+        );
 
         Assert.Equal("3", await good.Content.ReadAsStringAsync());
         await bad.ProblemAsync(400, "bad_payload");

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Net.Http.Headers;
 using System.Text;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
 using Waverless.Jobs;
@@ -9,27 +10,29 @@ using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Functions;
 
-/// <summary>Payloads of functions with a parameter of type <c>string</c>.</summary>
+/// <summary>Payloads that functions read as text.</summary>
 public sealed class TextPayloadTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     [Theory]
     [InlineData("application/json", "\"tea\"", "tea")]
     [InlineData("application/json; charset=utf-8", " \"t\\u00e9a\"", "téa")]
     [InlineData("application/vnd.shop+json", "\"tea\"", "tea")]
-    [InlineData("application/json", """{"item":"tea"}""", """{"item":"tea"}""")]
-    [InlineData("application/json", "\"tea", "\"tea")]
-    [InlineData("text/plain", "\"tea\"", "\"tea\"")]
-    [InlineData("text/plain", "tea", "tea")]
-    [InlineData(null, "tea", "tea")]
-    public async Task The_media_type_determines_how_a_body_is_read_as_text(
-        string? type,
+    public async Task A_string_from_the_body_is_read_as_JSON(
+        string type,
         string body,
         string expected
     )
     {
         var node = await nodes.GetAsync(() => EchoAsync());
 
-        Assert.Equal(expected, await TextAsync(node, Encoding.UTF8.GetBytes(body), type));
+        using var response = await PostAsync(
+            node,
+            "/text/json",
+            Encoding.UTF8.GetBytes(body),
+            type
+        );
+
+        Assert.Equal(expected, await response.Content.ReadAsStringAsync());
     }
 
     [Fact]
@@ -88,9 +91,7 @@ public sealed class TextPayloadTests(SharedNodes nodes) : IClassFixture<SharedNo
     [InlineData("?text=green%20tea", "green tea")]
     [InlineData("?size=2&Text=a+b", "a b")]
     [InlineData("?text=", "")]
-    [InlineData("?item=tea", "item=tea")]
-    [InlineData("?tea", "tea")]
-    [InlineData("?table=7&wait=20", "table=7&wait=20")]
+    [InlineData("?text", "")]
     public async Task A_string_parameter_binds_to_the_query_value_of_the_same_name(
         string query,
         string expected
@@ -98,7 +99,7 @@ public sealed class TextPayloadTests(SharedNodes nodes) : IClassFixture<SharedNo
     {
         var node = await nodes.GetAsync(() => EchoAsync());
 
-        Assert.Equal(expected, await node.Client.GetStringAsync("/text/echo" + query));
+        Assert.Equal(expected, await node.Client.GetStringAsync("/text/query" + query));
     }
 
     [Theory]
@@ -246,13 +247,18 @@ public sealed class TextPayloadTests(SharedNodes nodes) : IClassFixture<SharedNo
 
     private static byte[] Latin1Order() => Encoding.Latin1.GetBytes("""{"item":"Größe"}""");
 
+    private static async Task<string> EchoTextAsync(FunctionContext context) =>
+        await context.ReadTextAsync();
+
     private static Task<WebNode> EchoAsync() =>
         WebNode.StartAsync(w =>
-            w.AddFunction("text/echo", (string text) => text)
+            w.AddFunction("text/echo", EchoTextAsync)
+                .AddFunction("text/query", (string text) => text)
+                .AddFunction("text/json", ([FromBody] string text) => text)
                 .AddFunction("text/tree", (System.Text.Json.JsonElement order) => order)
                 .AddFunction("text/order", (Order order) => order.Item)
                 .AddFunction("text/length", (byte[] b) => b.Length, f => f.Post().Body(64 << 20))
-                .AddFunction("text/short", (string text) => text, f => f.Post().Body(1_000))
+                .AddFunction("text/short", EchoTextAsync, f => f.Post().Body(1_000))
         );
 
     private static async Task<string> TextAsync(WebNode node, byte[] body, string? type)

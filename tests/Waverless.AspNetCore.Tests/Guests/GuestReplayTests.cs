@@ -37,8 +37,8 @@ public sealed class GuestReplayTests
     [InlineData("component", "Cookie", "none", Refused)]
     [InlineData("component", "X-Tenant", "respond-async", Refused)]
     [InlineData("component", "User-Agent", "none", "hello")]
-    [InlineData("command", "X-Tenant", "none", "hello")]
-    public async Task Only_a_plain_command_is_replayed_without_its_own_headers(
+    [InlineData("command", "X-Tenant", "none", Refused)]
+    public async Task A_guest_is_replayed_only_if_it_has_received_no_headers_of_its_own(
         string module,
         string header,
         string preference,

@@ -12,7 +12,8 @@ public sealed class GuestResponseTests
     private const int Held = 256 << 10;
     private const int HeldForCommit = 4 << 20;
     private const int Kept = 2 << 20;
-    private const string Manifest = "fns: {web: {http.any: , kvs: {a: [get], b: [set]}}}";
+    private const string Manifest =
+        "fns: {web: {http.any: , calls: [test/change], kvs: {a: [get], b: [set]}}}";
 
     [Fact]
     public async Task A_response_is_held_up_to_its_limit()
@@ -140,6 +141,7 @@ public sealed class GuestResponseTests
                 async () =>
                     await node
                         .Services.GetRequiredKeyedService<IKvStore>("app")
+                        .OutsideTransaction()
                         .SetAsync("a", Encoding.ASCII.GetBytes($"{++changes}")),
                 f => f.Rpc()
             )

@@ -15,8 +15,9 @@ public sealed class HistoryRoutesTests
         WebNode.StartAsync(w =>
             w.AddFunction(
                     "shop/buy",
-                    async (FunctionContext context, string what) =>
+                    async (FunctionContext context) =>
                     {
+                        var what = await context.ReadTextAsync();
                         context.Log(
                             Microsoft.Extensions.Logging.LogLevel.Information,
                             $"buying {what}"

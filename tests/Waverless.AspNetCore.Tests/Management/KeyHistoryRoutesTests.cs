@@ -112,7 +112,8 @@ public sealed class KeyHistoryRoutesTests
         await using var node = await WebNode.StartAsync(w =>
             w.AddFunction(
                 "app/write",
-                (FunctionContext context, string text) => context.SetTextAsync("note_1", text),
+                async (FunctionContext context) =>
+                    await context.SetTextAsync("note_1", await context.ReadTextAsync()),
                 f => f.Post().Writes("note_{}")
             )
         );

@@ -34,7 +34,7 @@ public sealed class ReplayRoutesTests
                 .AddFunction("shop/asked", () => $"{_ran++}", f => f.Rpc())
                 .AddFunction(
                     "shop/secret",
-                    (string word) => word,
+                    (byte[] word) => word,
                     f => f.Post().History(HistoryMode.Metadata)
                 )
                 .AddFunction(
@@ -54,8 +54,9 @@ public sealed class ReplayRoutesTests
                 )
         );
 
-    private static async Task<string> BuyAsync(FunctionContext context, string what)
+    private static async Task<string> BuyAsync(FunctionContext context)
     {
+        var what = await context.ReadTextAsync();
         if (what == "nothing")
         {
             throw new InvalidOperationException("buy something");
@@ -78,7 +79,7 @@ public sealed class ReplayRoutesTests
 
     private static async Task CallAsync(WebNode node, string function, string input)
     {
-        using var body = new StringContent(input);
+        using var body = new StringContent(input, null, "application/json");
         using var response = await node.Client.PostAsync($"/{function}?wait=cascade", body);
     }
 
@@ -255,7 +256,7 @@ public sealed class ReplayRoutesTests
         await using var node = await StartAsync();
         using var request = new HttpRequestMessage(HttpMethod.Post, "/shop/count?id=7")
         {
-            Content = new StringContent("""["tea","milk"]"""),
+            Content = new StringContent("""["tea","milk"]""", null, "application/json"),
         };
         request.Headers.Add("Prefer", preference);
         using var response = await node.Client.SendAsync(request);

@@ -271,8 +271,7 @@ public sealed class ViewRoutesTests(SharedNodes nodes) : IClassFixture<SharedNod
     {
         for (var i = 0; i < times; i++)
         {
-            using var body = new StringContent("you");
-            using var response = await node.Client.PostAsync("/" + function, body);
+            using var response = await node.Client.PostAsync($"/{function}?name=you", null);
             Assert.NotEqual(HttpStatusCode.NotFound, response.StatusCode);
         }
     }

@@ -40,7 +40,7 @@ public sealed class CallKeyTests
         ("filled?page=1&tenant=7", null, "007", 200, "7 1"),
         ("filled?page=1&tenant=8", null, "007", 400, "differs"),
         ("lone", null, LongKey, 200, LongKey),
-        ("lone", "\"b\"", "a", 400, "differs"),
+        ("lone", "\"b\"", "a", 200, "a"),
         ("copied", "{}", "a", 200, "a"),
         ("copied", """{"TENANT":null}""", "a", 200, "a"),
         ("copied", """{"tenant":"a","Tenant":"b"}""", "a", 400, "differs"),
@@ -150,7 +150,7 @@ public sealed class CallKeyTests
     {
         const string History = "../_waverless/api/v1/invocations";
         await using var node = await WebNode.StartAsync(w => Add(w, isGenerated: true));
-        await SendAsync(node.Client, "header", "{}", "acme");
+        await SendAsync(node.Client, "acme/route", null, null);
         string? id = null;
         await Eventually.HoldsAsync(async () =>
         {

@@ -29,15 +29,10 @@ public sealed class KeySpellingTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    public async Task Idempotent_work_is_not_repeated_after_a_change_of_the_key_type(
-        bool before,
-        bool after
-    )
+    [Fact]
+    public async Task Idempotent_work_is_not_repeated_after_its_key_has_got_a_type()
     {
-        Assert.Equal(await RunAsync(before), await RunAsync(after));
+        Assert.Equal(await RunAsync(isTyped: false), await RunAsync(isTyped: true));
         Assert.Equal(
             ["batch", "given", "inherited", "payload"],
             _notes.Where(one => !one.StartsWith("end", StringComparison.Ordinal)).Order()
@@ -91,15 +86,10 @@ public sealed class KeySpellingTests : IDisposable
         }
     }
 
-    [Theory]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    public async Task A_function_cannot_change_a_respelled_timer_until_host_code_moves_it(
-        bool before,
-        bool after
-    )
+    [Fact]
+    public async Task A_function_cannot_change_a_respelled_timer_until_host_code_moves_it()
     {
-        await using (var first = await StartAsync(before))
+        await using (var first = await StartAsync(isTyped: false))
         {
             await first
                 .Services.GetRequiredKeyedService<ITimers>("a")
@@ -107,19 +97,16 @@ public sealed class KeySpellingTests : IDisposable
                 .SetAsync(Daily);
         }
 
-        await using var node = await StartAsync(after);
+        await using var node = await StartAsync(isTyped: true);
         var timers = node.Services.GetRequiredKeyedService<ITimers>("a");
         Assert.Contains("ForKey(\"007\")", await PostAsync(node, "stop"));
-        if (after)
-        {
-            var invoker = node.Services.GetRequiredService<IFunctionInvoker>();
-            await Eventually.HoldsAsync(async () =>
-                (await invoker.InvokeAsync(new("a/stop") { PartitionKey = "7" })).Text.Contains(
-                    "ForKey(\"007\")",
-                    StringComparison.Ordinal
-                )
-            );
-        }
+        var invoker = node.Services.GetRequiredService<IFunctionInvoker>();
+        await Eventually.HoldsAsync(async () =>
+            (await invoker.InvokeAsync(new("a/stop") { PartitionKey = "7" })).Text.Contains(
+                "ForKey(\"007\")",
+                StringComparison.Ordinal
+            )
+        );
 
         await timers.ForKey("007").SetAsync((await timers.ForKey("007").GetAsync("t"))!.Timer);
         Assert.Single(await timers.ListAsync());

@@ -129,7 +129,7 @@ public sealed class TenantKeyTests
     }
 
     [FullRunFact]
-    public async Task A_member_with_its_default_value_receives_the_key()
+    public async Task A_missing_member_receives_the_key()
     {
         var id = Guid.NewGuid();
         await CheckAsync("7", 7L);
@@ -147,10 +147,7 @@ public sealed class TenantKeyTests
                 )
             );
             node.Client.DefaultRequestHeaders.Add("X-Shop", key);
-            using var response = await node.Client.PostAsJsonAsync(
-                "/a/add",
-                new ShopDraft<T?>(default)
-            );
+            using var response = await node.Client.PostAsJsonAsync("/a/add", new { });
             Assert.Equal($"{expected}", await response.Content.ReadAsStringAsync());
         }
     }

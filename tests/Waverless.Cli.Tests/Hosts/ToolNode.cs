@@ -34,7 +34,10 @@ public sealed class ToolNode : IAsyncLifetime
                 .Configure(options => options.DataFolder = Path.Combine(_backups, "data"))
                 .AddApps(Repository.PathOf("samples/QuickStart/apps/fn2"))
                 .AddLimit("mail", limit => limit.Concurrency(8))
-                .AddFunction("shop/greet", (string name) => $"hello {name}")
+                .AddFunction(
+                    "shop/greet",
+                    (byte[] name) => $"hello {Encoding.UTF8.GetString(name)}"
+                )
                 .AddFunction("shop/order", OrderAsync, f => f.Post().Rpc().Writes("order_{}"))
                 .AddWorkflow<string, string>(
                     "shop/approve",

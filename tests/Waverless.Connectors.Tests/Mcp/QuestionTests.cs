@@ -61,7 +61,7 @@ public sealed class QuestionTests
                 .Services.AddMcpServer()
                 .WithWaverlessTasks()
         );
-        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme");
+        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme", elicitation: new());
         var task = await ann.StartAsync("a_order");
         var open = await ann.WaitAsync<InputRequiredTaskResult>(task);
 
@@ -156,7 +156,7 @@ public sealed class QuestionTests
                 .Services.AddMcpServer()
                 .WithWaverlessTasks()
         );
-        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme");
+        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme", elicitation: new());
         var task = await ann.StartAsync("a_order");
         var keys = await Eventually.FindAsync(async () =>
             await ListAsync() is [_, _] both ? both : null

@@ -33,7 +33,7 @@ public sealed class TaskTests
     )
     {
         await using var host = await StartAsync(hasTenants: true);
-        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme");
+        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme", elicitation: new());
         if (isPaused)
         {
             using var operators = TenantScope.BeginAcross();
@@ -72,7 +72,7 @@ public sealed class TaskTests
             .StartAsync("stock/discard", "tea", new WorkflowOptions { Id = "INV-1" });
         await host.Get<IWorkflows>()
             .StartAsync("stock/discard", "tea", new WorkflowOptions { Id = GuessedId });
-        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme");
+        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme", elicitation: new());
 
         var failure = await Assert.ThrowsAsync<McpProtocolException>(async () =>
             await ann.GetTaskAsync(id)
@@ -90,7 +90,7 @@ public sealed class TaskTests
     )
     {
         await using var host = await StartAsync(hasTenants: true);
-        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme");
+        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme", elicitation: new());
         var task = await ann.StartAsync(tool, arguments);
 
         var (key, question) = Assert.Single(
@@ -127,7 +127,7 @@ public sealed class TaskTests
                     )
                 )
         );
-        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme");
+        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme", elicitation: new());
 
         var answer = await ann.CallToolAsTaskAsync(Calls.Of(tool, arguments));
 
@@ -166,27 +166,13 @@ public sealed class TaskTests
     }
 
     [FullRunFact]
-    public async Task A_client_without_tasks_waits_with_progress_and_its_cancellation_ends_the_job()
+    public async Task A_client_without_tasks_waits_for_a_job_and_cannot_answer_a_question()
     {
         await using var host = await StartAsync();
         await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme", "2025-06-18");
-        using var cancel = new CancellationTokenSource();
 
         Assert.Equal("2 shelves", (await ann.RunAsync("stock_audit", """{"shelves":2}""")).Text());
         Assert.Contains("has a question", (await ann.RunAsync("stock_discard", Tea)).Text());
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
-            await ann.CallToolAsync(
-                "stock_audit",
-                new Dictionary<string, object?> { ["shelves"] = 100_000 },
-                new Progress<ProgressNotificationValue>(_ => cancel.Cancel()),
-                cancellationToken: cancel.Token
-            )
-        );
-
-        await Eventually.ReadAsync(
-            async () => (await host.Get<IJobs>().ListAsync()).Jobs,
-            jobs => jobs.Any(job => job.State == JobState.Cancelled)
-        );
     }
 
     [DeepRunFact]

@@ -34,7 +34,11 @@ public sealed class BrokerTests(RabbitServer server) : IClassFixture<RabbitServe
                 .UseTenants(_ => { })
                 .AddRabbitMq(
                     server.Address,
-                    rabbit => rabbit.Consume(_queue, "shop/take").Publish("shop/out", "", "nowhere")
+                    rabbit =>
+                        rabbit
+                            .PublishHeaders("count")
+                            .Consume(_queue, "shop/take")
+                            .Publish("shop/out", "", "nowhere")
                 )
                 .AddFunction(
                     "shop/take",

@@ -140,7 +140,7 @@ public sealed class FormatTests
             Payload = Encoding.UTF8.GetBytes(data),
             Headers = new Dictionary<string, string> { ["ce-subject"] = "7" },
         };
-        var properties = _mapping.Write(sent);
+        var properties = (_mapping with { PublishedHeaders = ["ce-subject"] }).Write(sent);
 
         var body = new CloudEventFormat("paid", new("urn:shop"), isBinary).Wrap(sent, properties);
 

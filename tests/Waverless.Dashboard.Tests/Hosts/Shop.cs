@@ -31,8 +31,9 @@ internal static class Shop
             .AddWorkflow<Account, Refund>("shop/refund", RefundAsync, f => f.Sensitive("iban"))
             .AddFunction("shop/report", ReportAsync, f => f.Timer("0 2 * * *").Reads("bill_{*}"));
 
-    private static async Task<string> OrderAsync(string buyer, FunctionContext context)
+    private static async Task<string> OrderAsync(FunctionContext context)
     {
+        var buyer = await context.ReadTextAsync();
         context.Log(LogLevel.Information, $"an order of {buyer}");
         await context.SetTextAsync($"order_{buyer}", $$"""{"buyer":"{{buyer}}","amount":12}""");
         return $"ordered for {buyer}";

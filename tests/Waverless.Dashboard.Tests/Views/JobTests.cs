@@ -109,7 +109,7 @@ public sealed class JobTests(Site site)
 
         await tab.Page.SetViewportSizeAsync(390, 800);
         await tab.PictureAsync("job-list-phone");
-        await tab.GoAsync(new(cluster.Address, $"/_waverless/#/jobs?id={id}"));
+        await tab.GoAsync(new(cluster.Address, $"/_waverless/#/jobs/{id}"));
         await tab.SeeAsync("when the attempt ends");
         await tab.AssertAccessibleAsync();
         await tab.PictureAsync("job-phone");

@@ -55,11 +55,11 @@ public abstract class ComponentNode(bool usesApi, Action<WaverlessOptions>? conf
                 http_out: ["{{Server}}"]
                 config: {color: green}
                 secrets: [token]
-                kvs: {"web{*}": [get, set, delete]}
+                kvs: {"web{*}": [get, set, delete], "closed/{*}": [get]}
               immediate:
                 http.any: {}
                 commit: immediate
-                kvs: {"immediate{*}": [get, set, delete]}
+                kvs: {"immediate{*}": [get, set, delete], "closed/{*}": [get]}
               narrow:
                 http.any: {}
                 kvs: {"n_{}": [get], "n_1{*}": [get], "m/{*}": [get], "o_{}": [set]}

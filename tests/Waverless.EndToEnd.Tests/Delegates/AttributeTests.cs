@@ -41,7 +41,7 @@ public sealed class AttributeTests
         using var got = await host.Client.GetAsync("/shop/place_order");
         using var bad = await host.Client.PostAsync(
             "/shop/place_order",
-            new StringContent("{\"item\":3}")
+            new StringContent("{\"item\":3}", null, "application/json")
         );
 
         Assert.Equal(HttpStatusCode.MethodNotAllowed, got.StatusCode);
@@ -171,7 +171,7 @@ public sealed class AttributeTests
 
         for (var i = 0; i < 3; i++)
         {
-            Assert.Equal("1 alive", await host.Client.GetStringAsync($"/scoped/save?{i}"));
+            Assert.Equal("1 alive", await host.Client.GetStringAsync($"/scoped/save?text={i}"));
         }
 
         Assert.Equal((3, 3), (host.Traces.Made, host.Traces.Disposed));

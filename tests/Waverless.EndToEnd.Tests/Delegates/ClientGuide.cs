@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Mvc;
 using Waverless.Apps;
 using Waverless.Functions;
+using Waverless.Permissions;
 
 namespace Waverless.EndToEnd.Delegates;
 
@@ -38,11 +39,11 @@ public sealed partial class StampClient;
 [Functions("invoices", Json = typeof(ShopJson))]
 public sealed class InvoiceFunctions(StampClient stamps)
 {
-    [HttpTrigger(HttpVerb.Post)]
+    [HttpTrigger(HttpVerb.Post), Calls("stamps/stamp")]
     public async Task<string> WriteAsync(Order order) =>
         $"{order.Item}: {await stamps.StampAsync(order.Id, "eu & us")}";
 
-    [HttpTrigger(HttpVerb.Get)]
+    [HttpTrigger(HttpVerb.Get), Calls("stamps/find")]
     public static async Task<string> FindAsync(int id, StampClient stamps) =>
         (await stamps.FindAsync(id)).Text;
 

@@ -15,7 +15,7 @@ public sealed class GuideTests
     {
         await using var host = await DelegateHost.StartAsync();
 
-        using var upper = await host.Client.PostAsync("/text/upper", new StringContent("tea"));
+        using var upper = await host.Client.PostAsync("/text/upper?text=tea", null);
         using var price = await host.Client.PostAsJsonAsync("/text/price", new { item = "tea" });
         using var pair = await host.Client.PostAsJsonAsync("/text/pair", new { item = "tea" });
         await host.Store("text").SetTextAsync("text_7", "");

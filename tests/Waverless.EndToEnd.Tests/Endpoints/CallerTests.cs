@@ -232,7 +232,7 @@ public sealed class CallerTests
     [InlineData("untyped", "text/plain", "cross-site", 415)]
     [InlineData("untyped", null, "cross-site", 415)]
     [InlineData("typed", "application/json", "cross-site", 200)]
-    [InlineData("typed", "text/plain", "same-origin", 200)]
+    [InlineData("untyped", "text/plain", "same-origin", 200)]
     [InlineData("text", "text/plain", "cross-site", 200)]
     public async Task Another_site_cannot_pass_json_with_the_users_cookie(
         string function,
@@ -250,7 +250,7 @@ public sealed class CallerTests
                         async (FunctionContext context) =>
                             (await context.ReadJsonAsync<Parcel>())!.To
                     )
-                    .AddFunction("a/text", (string text) => text),
+                    .AddFunction("a/text", (byte[] text) => text),
             WebHost.AddSignIn
         );
         string[] headers = ["User: sub=1", "Cookie: session=1", $"Sec-Fetch-Site: {site}"];

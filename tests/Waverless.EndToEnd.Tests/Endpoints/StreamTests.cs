@@ -73,7 +73,7 @@ public sealed class StreamTests
                     await context.GetTextAsync("size");
                     await body.CopyToAsync(Stream.Null);
                     lengths.Add(body.Position);
-                    await store.SetTextAsync("size", "other");
+                    await store.OutsideTransaction().SetTextAsync("size", "other");
                     await context.SetTextAsync("size", $"{body.Position}");
                 },
                 f => f.Post().Reads("size").Writes("size")

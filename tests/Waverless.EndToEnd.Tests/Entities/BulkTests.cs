@@ -12,7 +12,7 @@ namespace Waverless.EndToEnd.Entities;
 /// <summary>Reads and changes of many keys.</summary>
 public sealed class BulkTests
 {
-    /// <summary>More keys than one commit may contain.</summary>
+    /// <summary>More keys than one page or one commit of host code contains.</summary>
     private const int Many = 10_050;
 
     [Fact]
@@ -134,31 +134,23 @@ public sealed class BulkTests
         Assert.Equal(0, await store.DeleteRangeAsync(KvRange.Prefix("order/")));
     }
 
-    [Fact]
-    public async Task Deleting_more_keys_than_one_commit_allows_requires_immediate_commit()
+    [Theory]
+    [InlineData(CommitMode.Atomic)]
+    [InlineData(CommitMode.Immediate)]
+    public async Task A_function_deletes_a_range_of_many_pages(CommitMode mode)
     {
         await using var host = await GuideHost.StartAsync(waverless =>
-        {
-            AddDelete("shop/atomic", CommitMode.Atomic);
-            AddDelete("shop/immediate", CommitMode.Immediate);
-
-            void AddDelete(string name, CommitMode mode) =>
-                waverless.AddFunction(
-                    name,
-                    async (FunctionContext context) =>
-                        $"{await context.DeleteRangeAsync(KvRange.Prefix("order/"))}",
-                    f => f.Rpc().Reads("order/{}").Deletes("order/{}").Commit(mode)
-                );
-        });
+            waverless.AddFunction(
+                "shop/delete",
+                async (FunctionContext context) =>
+                    $"{await context.DeleteRangeAsync(KvRange.Prefix("order/"))}",
+                f => f.Rpc().Reads("order/{}").Deletes("order/{}").Commit(mode)
+            )
+        );
         var store = host.Store("shop");
         await FillAsync(store, "order/", Many);
 
-        var invoker = host.Services.GetRequiredService<IFunctionInvoker>();
-        var refused = await invoker.InvokeAsync(new InvocationRequest("shop/atomic", default));
-        Assert.Equal(InvocationStatus.TooLarge, refused.Status);
-        Assert.Contains("'commit: immediate'", refused.Error);
-
-        Assert.Equal($"{Many}", await CallAsync(host, "shop/immediate"));
+        Assert.Equal($"{Many}", await CallAsync(host, "shop/delete"));
         Assert.Empty((await store.ScanAsync(default(KvRange) with { Limit = 10 })).Entries);
     }
 

@@ -113,9 +113,12 @@ public sealed class ChangingValueTests
 
         Assert.Contains(
             "same Login",
-            (await host.Store.SaveAsync(new Tutor(2, "ann", "b"))).Reason
+            (await host.Store.TrySaveAsync(new Tutor(2, "ann", "b"))).Reason
         );
-        Assert.Contains("same Desk", (await host.Store.SaveAsync(new Tutor(2, "bob", "a"))).Reason);
+        Assert.Contains(
+            "same Desk",
+            (await host.Store.TrySaveAsync(new Tutor(2, "bob", "a"))).Reason
+        );
     }
 }
 

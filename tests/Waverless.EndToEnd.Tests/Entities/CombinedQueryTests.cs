@@ -1,7 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Waverless.EndToEnd.Guides;
-using Waverless.EndToEnd.Hosts;
 using Waverless.Entities;
 using Waverless.Runtime;
 

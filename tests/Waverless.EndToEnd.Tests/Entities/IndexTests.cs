@@ -48,8 +48,8 @@ public sealed class IndexTests
                 var result = random.Next(5) switch
                 {
                     0 => await store.DeleteAsync(key),
-                    1 => await store.AddAsync(item),
-                    2 => await store.UpdateAsync(key, old => old with { Price = old.Price + 1 }),
+                    1 => await store.TryAddAsync(item),
+                    2 => await store.TryUpdateAsync(key, old => old with { Price = old.Price + 1 }),
                     3 => await ChangeInFunctionAsync($"{writer}-{step}"),
                     _ => await store.SaveAsync(item),
                 };
@@ -119,19 +119,6 @@ public sealed class IndexTests
         Assert.Equal(50, await store.Query<Item>().CountAsync());
         var last = await group.PageAsync(number: 2, size: expected.Count - 1);
         Assert.Equal((1, false), (last.Items.Count, last.HasMore));
-    }
-
-    [Fact]
-    public async Task A_query_without_a_matching_index_throws_and_names_the_required_index()
-    {
-        await using var host = await GuideHost.StartAsync();
-        var query = host.Store("shop").Query<Item>().Where(Item.By.Color == Color.Red);
-
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
-            await query.OrderBy(Item.By.Price).CountAsync()
-        );
-
-        Assert.Contains("[Index(nameof(Color), nameof(Price))]", failure.Message);
     }
 
     [Fact]

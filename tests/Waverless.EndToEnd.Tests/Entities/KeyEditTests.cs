@@ -127,8 +127,8 @@ public sealed class KeyEditTests : IAsyncLifetime
     [Fact]
     public async Task A_damaged_entity_can_be_replaced_or_deleted()
     {
-        await _host.Store.SetTextAsync(Key, "{");
-        await _host.Store.SetTextAsync("seat_2", "{");
+        await _host.DamageAsync(Key, "{");
+        await _host.DamageAsync("seat_2", "{");
 
         (
             await _host.PutAsync(Key, """{"id":1,"row":"c","owner":"ann"}""")
@@ -178,7 +178,7 @@ public sealed class KeyEditTests : IAsyncLifetime
         await _host.Store.SetTextAsync(Removed, "{}");
         if (isDeletedWithoutIndexes)
         {
-            await _host.Store.CommitAsync(new KvBatch().Delete(Key));
+            await _host.DamageAsync(Key, null);
         }
 
         Assert.True(
@@ -256,11 +256,7 @@ public sealed class KeyEditTests : IAsyncLifetime
         string? withoutType
     )
     {
-        await (
-            value is null
-                ? _host.Store.CommitAsync(new KvBatch().Delete(key))
-                : _host.Store.SetTextAsync(key, value)
-        );
+        await _host.DamageAsync(key, value);
         await using var other = await OperatedHost.StartAsync();
         await _host.CopyToAsync(other);
 

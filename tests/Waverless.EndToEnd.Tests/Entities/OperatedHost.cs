@@ -1,4 +1,6 @@
 using System.Net;
+using System.Runtime.CompilerServices;
+using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -46,6 +48,16 @@ internal sealed class OperatedHost(WebApplication app) : IAsyncDisposable
     public Task<HttpResponseMessage> UndoAsync(string key, CommitResult change) =>
         _client.PostAsync($"undo?key={key}&revision={change.Revision.Number}", null);
 
+    /// <summary>Sets a key without its index entries, as a host without the type can. Null deletes it.</summary>
+    public async Task DamageAsync(string key, string? value)
+    {
+        var batch = value is null
+            ? new KvBatch().Delete(key)
+            : new KvBatch().Set(key, Encoding.UTF8.GetBytes(value));
+        SetMaintainsIndexes(batch, true);
+        await Store.CommitAsync(batch).EnsureCommittedAsync();
+    }
+
     /// <summary>Runs the integrity check and returns the defects.</summary>
     public async Task<IReadOnlyList<string>> CheckAsync() =>
         (await app.Services.GetRequiredService<IStoreMaintenance>().VerifyAsync()).Defects;
@@ -84,4 +96,7 @@ internal sealed class OperatedHost(WebApplication app) : IAsyncDisposable
         await app.StopAsync();
         await app.DisposeAsync();
     }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_MaintainsIndexes")]
+    private static extern void SetMaintainsIndexes(KvBatch batch, bool value);
 }

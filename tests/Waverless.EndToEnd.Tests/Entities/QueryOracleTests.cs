@@ -97,11 +97,11 @@ public sealed class QueryOracleTests
                 );
                 break;
             case 11 or 12:
-                var added = await Store.AddAsync(trip);
+                var added = await Store.TryAddAsync(trip);
                 Assert.Equal(!_model.ContainsKey(trip.Id) && TrySave(trip), added.IsCommitted);
                 break;
             case < 17:
-                var updated = await Store.UpdateAsync(
+                var updated = await Store.TryUpdateAsync(
                     key,
                     old => old with { Length = old.Length + 1 }
                 );
@@ -112,7 +112,7 @@ public sealed class QueryOracleTests
                 );
                 break;
             default:
-                Assert.Equal(TrySave(trip), (await Store.SaveAsync(trip)).IsCommitted);
+                Assert.Equal(TrySave(trip), (await Store.TrySaveAsync(trip)).IsCommitted);
                 break;
         }
     }

@@ -82,12 +82,12 @@ public sealed class RebuildTests
         await store.SaveAsync(new Fare(20, "z20", 2_000, "x"));
 
         // This value fails a query that reads all entities.
-        await store.SetTextAsync("fare_99", "{");
+        await host.DamageAsync("fare_99", "{");
         Assert.Equal(
             new Fare(3, "z3", 300, "x"),
             await store.Query<Fare>().Where(Fare.By.Zone == "z3").FirstOrDefaultAsync()
         );
-        await store.CommitAsync(new KvBatch().Delete("fare_99"));
+        await host.DamageAsync("fare_99", null);
 
         var byPrice = store.Query<Fare>().Where(Fare.By.Price >= 1_900);
         Assert.Equal(2, await byPrice.CountAsync());

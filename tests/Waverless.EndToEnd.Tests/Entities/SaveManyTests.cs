@@ -20,7 +20,7 @@ public sealed class SaveManyTests
                     var seats = AsyncEnumerable
                         .Range(0, 1_100)
                         .Select(id => new Seat(id, "a", $"{id}"));
-                    saved.Writer.TryWrite(await store.ImportAsync(seats));
+                    saved.Writer.TryWrite(await store.OutsideTransaction().ImportAsync(seats));
                 },
                 f => f.OnSet("import").Timeout(TimeSpan.FromMinutes(10))
             )

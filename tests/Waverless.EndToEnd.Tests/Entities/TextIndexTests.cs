@@ -29,8 +29,8 @@ public sealed class TextIndexTests
                 );
             var result =
                 model.ContainsKey(member.Id) && random.Next(2) == 0
-                    ? await store.UpdateAsync(Member.KeyOf(member.Id), _ => member)
-                    : await store.SaveAsync(member);
+                    ? await store.TryUpdateAsync(Member.KeyOf(member.Id), _ => member)
+                    : await store.TrySaveAsync(member);
             Assert.Equal(
                 isTaken,
                 result is { Status: CommitStatus.ConditionFailed, FailedCondition: 2 }
@@ -74,7 +74,7 @@ public sealed class TextIndexTests
                 static async (FunctionContext context) =>
                 {
                     var id = context.GetKeyPart<int>("id");
-                    await context.SaveAsync(new Member(id, $"m{id / 4}"));
+                    await context.TrySaveAsync(new Member(id, $"m{id / 4}"));
                     await context.SetTextAsync($"done_{id}", "");
                 },
                 f => f.OnSet("join_{id}").Writes<Member>().Writes("done_{}")
@@ -91,7 +91,7 @@ public sealed class TextIndexTests
         {
             if (id % 2 == 0)
             {
-                await store.AddAsync(new Member(id, $"M{id / 4}"));
+                await store.TryAddAsync(new Member(id, $"M{id / 4}"));
                 return;
             }
 

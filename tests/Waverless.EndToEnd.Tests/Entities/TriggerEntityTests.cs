@@ -23,32 +23,31 @@ public sealed class TriggerEntityTests
             f => f.OnSet("item_{shop}_{number}")
         );
 
-        foreach (var shop in new[] { "acme_eu", "", "--a", "a-b", "Zoë 😀/%41" })
-        {
-            await host.Store("shop").SaveAsync(new Item(shop, -1, null, 0));
-            Assert.Equal((shop, -1), await NextAsync());
-        }
-
+        // The first entity creates indexes, after which plain writes of such keys are refused.
         foreach (var text in new[] { "--abc", "--a-41", "--a-2", "--a-5f", "---FF" })
         {
             await host.Store("shop").SetTextAsync($"item_{text}_1", "");
             Assert.Equal((text, 1), await NextAsync());
         }
+
+        foreach (var shop in new[] { "acme_eu", "", "--a", "a-b", "Zoë 😀/%41" })
+        {
+            await host.Store("shop").SaveAsync(new Item(shop, -1, null, 0));
+            Assert.Equal((shop, -1), await NextAsync());
+        }
     }
 
     [Fact]
-    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public async Task A_key_part_that_was_hashed_fails_the_event()
+    public async Task A_key_part_that_was_hashed_is_read_from_the_entity()
     {
         await using var host = await StartAsync(
             (string shop) => Receive(shop),
-            f => f.OnSet("item_{shop}_{}").Retry(attempts: 1)
+            f => f.OnSet("item_{shop}_{}")
         );
 
         await host.Store("shop").SaveAsync(new Item(new string('x', 81), 1, null, 0));
 
-        await host.DeadLettersAsync("shop", 1);
-        Assert.Equal(0, _received.Reader.Count);
+        Assert.Equal(new string('x', 81), await NextAsync());
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.EndToEnd.Hosts;
@@ -28,37 +29,38 @@ internal sealed class Bank : IDisposable
             });
             waverless.AddFunction(
                 "bank/deposit",
-                (FunctionContext context, string text) => DepositAsync(context, text),
+                (FunctionContext context) => DepositAsync(context),
                 f => f.Post().Get().Reads("total").Writes("total")
             );
             waverless.AddFunction(
                 "bank/slow",
-                async (FunctionContext context, string text) =>
+                async (FunctionContext context) =>
                 {
                     await Gate.Task.WaitAsync(context.CancellationToken);
-                    return await DepositAsync(context, text);
+                    return await DepositAsync(context);
                 },
                 f => f.Post().Reads("total").Writes("total").Timeout(TimeSpan.FromMinutes(1))
             );
             waverless.AddFunction(
                 "bank/fickle",
-                (string text) =>
+                (byte[] body) =>
                     Interlocked.Increment(ref _runs) == 1
                         ? throw new InvalidOperationException("the first run fails")
-                        : $"run {Runs} of {text}",
+                        : $"run {Runs} of {Encoding.UTF8.GetString(body)}",
                 f => f.Post()
             );
             waverless.AddFunction(
                 "bank/immediate",
-                (string text) => $"run {Interlocked.Increment(ref _runs)} of {text}",
+                (byte[] body) =>
+                    $"run {Interlocked.Increment(ref _runs)} of {Encoding.UTF8.GetString(body)}",
                 f => f.Post().Commit(CommitMode.Immediate)
             );
             waverless.AddFunction(
                 "bank/hasty",
-                async (FunctionContext context, string text) =>
+                async (FunctionContext context) =>
                 {
                     await Gate.Task.WaitAsync(context.CancellationToken);
-                    return await DepositAsync(context, text);
+                    return await DepositAsync(context);
                 },
                 f => f.Post().Reads("total").Writes("total").Timeout(TimeSpan.FromSeconds(1))
             );
@@ -89,12 +91,13 @@ internal sealed class Bank : IDisposable
         return await node.Client.SendAsync(request);
     }
 
-    private async Task<InvocationResult> DepositAsync(FunctionContext context, string text)
+    private async Task<InvocationResult> DepositAsync(FunctionContext context)
     {
+        var text = await context.ReadTextAsync();
         var run = Interlocked.Increment(ref _runs);
         var total = await context.GetTextAsync("total") ?? "";
         await context.SetTextAsync("total", total + text);
-        var response = System.Text.Encoding.UTF8.GetBytes($"run {run}, total {total}{text}");
+        var response = Encoding.UTF8.GetBytes($"run {run}, total {total}{text}");
         return InvocationResult.Completed(response, "text/x-deposit");
     }
 }

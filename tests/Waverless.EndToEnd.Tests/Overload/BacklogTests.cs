@@ -36,8 +36,8 @@ public sealed class BacklogTests
             .Configure(options => options.BacklogMax = BacklogMax)
             .AddFunction(
                 "pile/push",
-                async (string item, FunctionContext context) =>
-                    await context.SetAsync($"in_{item}", "x"u8),
+                async (FunctionContext context) =>
+                    await context.SetAsync($"in_{await context.ReadTextAsync()}", "x"u8),
                 f => f.Post().Writes("in_{}")
             )
             .AddFunction(

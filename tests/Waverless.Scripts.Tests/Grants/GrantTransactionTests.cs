@@ -94,7 +94,7 @@ public sealed class GrantTransactionTests
                     .Services.AddWaverlessDbContext<Books>(options =>
                         options.UseNpgsql(server.ConnectionString)
                     ),
-            waverless => waverless.UsePostgres($"{server.ConnectionString};Maximum Pool Size=8")
+            waverless => waverless.UsePostgres($"{server.ConnectionString};Maximum Pool Size=10")
         );
         var script = Script.JavaScript(
             """

@@ -119,8 +119,7 @@ public sealed class ScriptClusterTests : IDisposable
         var next = (await jobs.WaitAsync((await jobs.WaitAsync(id, Ct))!.ContinuedBy!, Ct))!;
 
         Assert.True(next.State == JobState.Succeeded, next.Error);
-        // The status keeps no large result.
-        Assert.Equal(quotes == 1 ? text : null, next.Result?.ReadJson<string>());
+        Assert.Equal(text, next.Result?.ReadJson<string>());
         Assert.Equal(["$payload"], SensitiveFields.Of(CatalogOf(host), next.Function)!.Names);
     }
 

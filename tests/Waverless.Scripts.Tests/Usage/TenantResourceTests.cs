@@ -112,10 +112,12 @@ public sealed class TenantResourceTests(OperationsHost host) : IClassFixture<Ope
                     {
                         if (Interlocked.Increment(ref runs) == 1)
                         {
-                            await store.CommitAsync(
-                                new KvBatch().Set("sum", "10"u8.ToArray()),
-                                CancellationToken.None
-                            );
+                            await store
+                                .OutsideTransaction()
+                                .CommitAsync(
+                                    new KvBatch().Set("sum", "10"u8.ToArray()),
+                                    CancellationToken.None
+                                );
                         }
                     }
                 )

@@ -85,8 +85,9 @@ public sealed class JobStatusRouteTests
         waverless
             .AddFunction(
                 "shop/pay",
-                (FunctionContext context, string amount) =>
+                async (FunctionContext context) =>
                 {
+                    var amount = await context.ReadTextAsync();
                     context.ContentType = "application/json";
                     return $$"""{"paid":{{amount}}}""";
                 }

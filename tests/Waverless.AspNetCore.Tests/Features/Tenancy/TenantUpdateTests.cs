@@ -259,6 +259,7 @@ public sealed class TenantUpdateTests : IDisposable
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.ImportPaused)]
     public async Task A_waiting_job_from_before_tenants_is_listed_exported_and_erased_with_its_tenant()
     {
         var (id, options) = ("", Tomorrow with { PartitionKey = "a" });

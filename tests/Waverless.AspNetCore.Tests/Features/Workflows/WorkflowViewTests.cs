@@ -13,7 +13,7 @@ public sealed class WorkflowViewTests
     private const string Api = "/_waverless/api/v1/";
 
     [Fact]
-    [ExpectsLog(LogId.DeadLetter)]
+    [ExpectsLog(LogId.DeadLetter, LogId.EventsUnread)]
     public async Task An_unread_event_is_shown_without_its_sensitive_fields()
     {
         await using var node = await WebNode.StartAsync(w =>

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Flow;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Tenancy;
@@ -14,7 +15,7 @@ public sealed class ExportRoutesTests(SharedNodes nodes) : IClassFixture<SharedN
     [FullRunTheory]
     [InlineData("tenant=acme")]
     [InlineData("app=desk")]
-    [ExpectsLog(Faults.Functions, LogId.EventParked)]
+    [ExpectsLog(Faults.Functions, LogId.EventParked, LogId.ImportPaused)]
     public async Task Any_node_exports_erases_and_imports(string target)
     {
         await using var cluster = await WebCluster.StartAsync(2, w => BusyTenants.Add(w, 4));
@@ -44,6 +45,13 @@ public sealed class ExportRoutesTests(SharedNodes nodes) : IClassFixture<SharedN
 
             await CallAsync(client, "POST", "import", $"?{target}&replace=true", lines);
             Assert.Contains($"export?{target}", await CallAsync(client, "GET", "audit"));
+        }
+
+        using (TenantScope.BeginAcross())
+        {
+            var paused =
+                target == "app=desk" ? FlowTarget.ForApp("desk") : FlowTarget.ForKey("acme");
+            await cluster.ServicesOf(1).GetRequiredService<IFlowControl>().ResumeAsync(paused);
         }
 
         await nodes[1].FinishAsync("acme", job);

@@ -33,7 +33,7 @@ public sealed class ResponseTests
     private readonly ResponseShapes _shapes = new();
 
     [FullRunFact]
-    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew)]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew, LogId.EventsUnread)]
     public async Task Every_json_response_matches_the_api_description()
     {
         await using (var node = await StartAsync())
@@ -263,8 +263,9 @@ public sealed class ResponseTests
         WebNode.StartAsync(node =>
             node.AddFunction(
                     "shop/buy",
-                    async (FunctionContext call, string what) =>
+                    async (FunctionContext call) =>
                     {
+                        var what = await call.ReadTextAsync();
                         call.Log(Microsoft.Extensions.Logging.LogLevel.Information, what);
                         await call.SetTextAsync($"order_{what}", what);
                         return what;

@@ -146,12 +146,14 @@ public sealed class StackTraceTests
                                 _ => (Task)flow.Call(cause, card),
                             }
                         );
-                    }
+                    },
+                    f => f.FailsOn<InvalidOperationException>()
                 )
                 .AddFunction("bank/call", (Card card) => Decline(card), f => f.Retry(attempts: 1))
                 .AddWorkflow(
                     "bank/child",
-                    (WorkflowContext _, Card card) => Task.FromResult(Decline(card))
+                    (WorkflowContext _, Card card) => Task.FromResult(Decline(card)),
+                    f => f.FailsOn<InvalidOperationException>()
                 )
         );
         var workflows = node.Services.GetRequiredService<IWorkflows>();

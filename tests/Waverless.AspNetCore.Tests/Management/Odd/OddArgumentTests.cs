@@ -62,7 +62,7 @@ public sealed partial class OddArgumentTests
     public async Task Every_operation_accepts_an_unusual_argument_or_returns_a_reason()
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.AddFunction("shop/buy", (string what) => what, f => f.Post().Retry(attempts: 1))
+            w.AddFunction("shop/buy", (byte[] what) => what, f => f.Post().Retry(attempts: 1))
                 .AddFunction("shop/fail", Fail, f => f.OnSet("order_{}").Retry(attempts: 1))
         );
         await node.Services.GetRequiredKeyedService<IKvStore>("shop").SetTextAsync("order_a", "1");

@@ -70,8 +70,8 @@ public sealed class SensitiveShapeTests
                 var (json, type, encoding) = random.Next(5) switch
                 {
                     0 => (shape.Json, Json, Encoding.UTF8),
-                    1 => (shape.Json, Form, Encoding.UTF8),
-                    2 => (shape.Json, "text/plain", Encoding.UTF8),
+                    1 when reader == "context" => (shape.Json, Form, Encoding.UTF8),
+                    2 when reader == "context" => (shape.Json, "text/plain", Encoding.UTF8),
                     3 => (shape.Json, Json, Encoding.Unicode),
                     _ => (new string(' ', 2 << 20) + shape.Json, Json, Encoding.UTF8),
                 };
@@ -106,6 +106,10 @@ public sealed class SensitiveShapeTests
                         ([Sensitive] string word, FunctionContext c) => Fail(c, word)
                     )
                     .AddFunction(
+                        "app/body",
+                        ([Sensitive, FromBody] string word, FunctionContext c) => Fail(c, word)
+                    )
+                    .AddFunction(
                         "app/whole",
                         ([Sensitive] Plain plain, FunctionContext c) => Fail(c, plain.Text)
                     )
@@ -130,11 +134,9 @@ public sealed class SensitiveShapeTests
         var plain = JsonSerializer.Serialize(new Plain(Input), JsonSerializerOptions.Web);
         (string Path, string? Body, string Type)[] requests =
         [
-            ("text", Input, "text/plain"),
-            ("text", $"\"{Input}\"", Json),
+            ("body", $"\"{Input}\"", Json),
             ($"text?word={Input}", null, ""),
             ("whole", plain, Json),
-            ("whole", plain, Form),
             ("echo", plain, Json),
             ($"query?w={Input}", "", Json),
             ("header", "", Json),

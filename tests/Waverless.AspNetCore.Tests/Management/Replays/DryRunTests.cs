@@ -46,8 +46,9 @@ public sealed class DryRunTests
         await WebNode.StartAsync(w =>
             w.AddFunction(
                     "app/wait",
-                    async (FunctionContext context, string how) =>
+                    async (FunctionContext context) =>
                     {
+                        var how = await context.ReadTextAsync();
                         await context.SetTextAsync("out_1", how);
                         if (how == "endless")
                         {
@@ -64,14 +65,15 @@ public sealed class DryRunTests
                 )
                 .AddFunction(
                     "app/try",
-                    (Func<FunctionContext, string, Task<string>>)TryAllAsync,
+                    (Func<FunctionContext, Task<string>>)TryAllAsync,
                     f => f.Post().Writes("out_{}").Sends("app/told")
                 )
                 .AddFunction("app/told", () => _reached++, f => f.OnMessage().Rpc().OnSet("out_{}"))
         );
 
-    private static async Task<string> TryAllAsync(FunctionContext context, string what)
+    private static async Task<string> TryAllAsync(FunctionContext context)
     {
+        var what = await context.ReadTextAsync();
         if (what == "none")
         {
             return what;

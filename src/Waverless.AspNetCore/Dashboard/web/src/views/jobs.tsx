@@ -57,8 +57,7 @@ function Status({ job }: { job: Job }) {
 const beatsPerReading = 1;
 
 export default function JobsView() {
-  // Earlier releases linked to a job with a filter.
-  const id = route.value.path[1] ?? query('id');
+  const id = route.value.path[1];
   return id ? <JobPage id={id} key={id} /> : <List />;
 }
 
