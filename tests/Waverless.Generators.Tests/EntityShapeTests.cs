@@ -54,7 +54,8 @@ public sealed class EntityShapeTests
 
     private static object Refusing =>
         typeof(KvEntry)
-            .Assembly.GetType("Waverless.Compatibility.LossPolicy")!
+            .Assembly.GetTypes()
+            .Single(type => type.Name == "LossPolicy")
             .GetProperty("Refuse")!
             .GetValue(null)!;
 

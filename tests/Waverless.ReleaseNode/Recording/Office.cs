@@ -4,6 +4,8 @@ using Waverless.Jobs.Methods;
 using Waverless.Splitting;
 using Waverless.Workflows;
 
+#pragma warning disable WVL038 // The recorded runs have a plain finally block.
+
 namespace Waverless.ReleaseNode.Recording;
 
 /// <summary>The functions that the recordings without tenants have from 1.4.0 on.</summary>

@@ -61,9 +61,7 @@ public sealed class CleanupTests
                 }
                 finally
                 {
-#pragma warning disable WVL034 // The test shows the code that the analyzer reports.
                     await StepsAsync(flow, result is null ? "rollback unlock" : "commit unlock");
-#pragma warning restore WVL034
                 }
             }
         );
@@ -116,9 +114,7 @@ public sealed class CleanupTests
             "",
             async flow =>
             {
-#pragma warning disable WVL032 // The test shows the case that the analyzer reports.
                 var first = await Task.WhenAny(flow.Sleep(Second * 9), flow.Sleep(Second * 10));
-#pragma warning restore WVL032
                 await Step(flow, "release");
                 await first;
             }

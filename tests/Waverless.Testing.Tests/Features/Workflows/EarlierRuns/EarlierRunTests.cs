@@ -6,8 +6,6 @@ using Waverless.Hosting;
 using Waverless.Tenancy;
 using Waverless.Workflows;
 
-#pragma warning disable WVL032 // The handlers hide the cancellation, so that trials run.
-
 namespace Waverless.Testing.Workflows;
 
 /// <summary>Runs that infer their clean-up, and runs that outlast a change of the code.</summary>

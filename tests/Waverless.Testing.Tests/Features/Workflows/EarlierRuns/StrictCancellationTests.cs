@@ -5,7 +5,7 @@ using static Waverless.Testing.Workflows.ScriptedFlow;
 
 namespace Waverless.Testing.Workflows;
 
-#pragma warning disable WVL031, WVL032, WVL034 // The tests show the code that the analyzer reports.
+#pragma warning disable WVL031 // The tests show the code that the analyzer reports.
 
 public sealed class StrictCancellationTests
 {

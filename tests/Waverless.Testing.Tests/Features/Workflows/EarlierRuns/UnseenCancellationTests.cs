@@ -2,8 +2,6 @@ using Waverless.Workflows;
 
 namespace Waverless.Testing.Workflows;
 
-#pragma warning disable WVL032 // The tests show the code that the analyzer reports.
-
 /// <summary>In a lenient run, only code that has received the cancellation runs further steps.</summary>
 public sealed class UnseenCancellationTests
 {

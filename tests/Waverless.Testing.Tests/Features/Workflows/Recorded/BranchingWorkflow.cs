@@ -1,8 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Workflows;
 
-#pragma warning disable WVL032 // The workflow is never cancelled.
-
 namespace Waverless.Testing.Workflows;
 
 /// <summary>

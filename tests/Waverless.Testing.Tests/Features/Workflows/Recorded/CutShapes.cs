@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Workflows;
 
-#pragma warning disable WVL026, WVL032, WVL034 // The shapes include the mistakes that releases accepted.
+#pragma warning disable WVL026 // The shapes include the mistakes that releases accepted.
 
 namespace Waverless.Testing.Workflows;
 

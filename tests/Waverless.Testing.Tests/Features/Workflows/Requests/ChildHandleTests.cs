@@ -2,8 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Tenancy;
 using Waverless.Workflows;
 
-#pragma warning disable WVL032, WVL034 // The tests observe how cancelled code is refused.
-
 namespace Waverless.Testing.Workflows;
 
 public sealed class ChildHandleTests

@@ -1,7 +1,7 @@
 using Waverless.Kv;
 using Waverless.Workflows;
 
-#pragma warning disable WVL026, WVL028, WVL029, WVL032, WVL034 // These mistakes are intended.
+#pragma warning disable WVL026, WVL028, WVL029 // These mistakes are intended.
 
 namespace Waverless.Testing.Workflows.Scopes;
 

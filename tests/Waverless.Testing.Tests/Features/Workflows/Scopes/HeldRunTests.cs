@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Workflows;
 
-#pragma warning disable CA2219, WVL029, WVL032, WVL034 // The workflows make these mistakes on purpose.
+#pragma warning disable CA2219, WVL029 // The workflows make these mistakes on purpose.
 
 namespace Waverless.Testing.Workflows.Scopes;
 
