@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using Xunit.Sdk;
+using Xunit.v3;
 
 namespace Waverless.Shared;
 
@@ -37,50 +39,76 @@ internal static class DeepRun
     public static int Choose(int quick, int full) => IsSelected ? full : quick;
 }
 
-/// <summary>A test that runs only in a <see cref="FullRun"/>.</summary>
+/// <summary>A test that exists only in a <see cref="FullRun"/>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-internal sealed class FullRunFactAttribute : FactAttribute
+[XunitTestCaseDiscoverer(typeof(LongFactDiscoverer))]
+internal sealed class FullRunFactAttribute(
+    [CallerFilePath] string? file = null,
+    [CallerLineNumber] int line = -1
+) : FactAttribute(file, line), ILongTest
 {
-    public FullRunFactAttribute(
-        [CallerFilePath] string? file = null,
-        [CallerLineNumber] int line = -1
-    )
-        : base(file, line) =>
-        (Skip, SkipType, SkipUnless) = (FullRun.Only, typeof(FullRun), nameof(FullRun.IsSelected));
+    public bool IsSelected => FullRun.IsSelected;
 }
 
-/// <summary>A test with parameters that runs only in a <see cref="FullRun"/>.</summary>
+/// <summary>A test with parameters that exists only in a <see cref="FullRun"/>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-internal sealed class FullRunTheoryAttribute : TheoryAttribute
+[XunitTestCaseDiscoverer(typeof(LongTheoryDiscoverer))]
+internal sealed class FullRunTheoryAttribute(
+    [CallerFilePath] string? file = null,
+    [CallerLineNumber] int line = -1
+) : TheoryAttribute(file, line), ILongTest
 {
-    public FullRunTheoryAttribute(
-        [CallerFilePath] string? file = null,
-        [CallerLineNumber] int line = -1
-    )
-        : base(file, line) =>
-        (Skip, SkipType, SkipUnless) = (FullRun.Only, typeof(FullRun), nameof(FullRun.IsSelected));
+    public bool IsSelected => FullRun.IsSelected;
 }
 
-/// <summary>A test that runs only in a <see cref="DeepRun"/>.</summary>
+/// <summary>A test that exists only in a <see cref="DeepRun"/>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-internal sealed class DeepRunFactAttribute : FactAttribute
+[XunitTestCaseDiscoverer(typeof(LongFactDiscoverer))]
+internal sealed class DeepRunFactAttribute(
+    [CallerFilePath] string? file = null,
+    [CallerLineNumber] int line = -1
+) : FactAttribute(file, line), ILongTest
 {
-    public DeepRunFactAttribute(
-        [CallerFilePath] string? file = null,
-        [CallerLineNumber] int line = -1
-    )
-        : base(file, line) =>
-        (Skip, SkipType, SkipUnless) = (DeepRun.Only, typeof(DeepRun), nameof(DeepRun.IsSelected));
+    public bool IsSelected => DeepRun.IsSelected;
 }
 
-/// <summary>A test with parameters that runs only in a <see cref="DeepRun"/>.</summary>
+/// <summary>A test with parameters that exists only in a <see cref="DeepRun"/>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-internal sealed class DeepRunTheoryAttribute : TheoryAttribute
+[XunitTestCaseDiscoverer(typeof(LongTheoryDiscoverer))]
+internal sealed class DeepRunTheoryAttribute(
+    [CallerFilePath] string? file = null,
+    [CallerLineNumber] int line = -1
+) : TheoryAttribute(file, line), ILongTest
 {
-    public DeepRunTheoryAttribute(
-        [CallerFilePath] string? file = null,
-        [CallerLineNumber] int line = -1
-    )
-        : base(file, line) =>
-        (Skip, SkipType, SkipUnless) = (DeepRun.Only, typeof(DeepRun), nameof(DeepRun.IsSelected));
+    public bool IsSelected => DeepRun.IsSelected;
+}
+
+/// <summary>A test that a shorter run leaves out. Skipping would print several lines for each.</summary>
+internal interface ILongTest
+{
+    bool IsSelected { get; }
+}
+
+internal sealed class LongFactDiscoverer : FactDiscoverer
+{
+    public override ValueTask<IReadOnlyCollection<IXunitTestCase>> Discover(
+        ITestFrameworkDiscoveryOptions discoveryOptions,
+        IXunitTestMethod testMethod,
+        IFactAttribute factAttribute
+    ) =>
+        ((ILongTest)factAttribute).IsSelected
+            ? base.Discover(discoveryOptions, testMethod, factAttribute)
+            : new([]);
+}
+
+internal sealed class LongTheoryDiscoverer : TheoryDiscoverer
+{
+    public override ValueTask<IReadOnlyCollection<IXunitTestCase>> Discover(
+        ITestFrameworkDiscoveryOptions discoveryOptions,
+        IXunitTestMethod testMethod,
+        IFactAttribute factAttribute
+    ) =>
+        ((ILongTest)factAttribute).IsSelected
+            ? base.Discover(discoveryOptions, testMethod, factAttribute)
+            : new([]);
 }
