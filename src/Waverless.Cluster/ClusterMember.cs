@@ -44,6 +44,7 @@ internal sealed class ClusterMember : IClusterMember
     private readonly MetadataRestartSignal _restartSignal = new();
     private readonly ClusterRules _rules;
     private readonly MetadataFollower[] _followers = [];
+    private readonly NodeFormats? _formats;
     private PartitionRequests? _partitions;
 
     /// <param name="connection">Connects the node to the other nodes.</param>
@@ -78,7 +79,14 @@ internal sealed class ClusterMember : IClusterMember
         Moves?.Serve(_requests);
         if (connection.Parts.CreateDepot?.Invoke(services) is { } depot)
         {
-            _followers = [NodeFormats.Attach(Metadata, connection, services), Erasures];
+            _formats = new(
+                Metadata,
+                connection.Members,
+                services.Tasks,
+                services.Parts.Loggers.CreateLogger("Waverless.Cluster"),
+                connection.Stopping
+            );
+            _followers = [_formats, Erasures];
             Triggers = new ClusterTriggerSwitch(
                 Metadata,
                 services.Triggers,
@@ -227,6 +235,8 @@ internal sealed class ClusterMember : IClusterMember
         {
             await follower.CaughtUp;
         }
+
+        await _formats!.AwaitUpdatesAsync(ct);
     }
 
     /// <inheritdoc/>
@@ -374,8 +384,10 @@ internal sealed class ClusterMember : IClusterMember
         {
             Node = Self.Value,
             BootId = _services.BootId,
+
+            // Release 1.4.0 removes no app beside a node without this flag.
             CanRemoveApps = true,
-            FormatLevel = (int)FormatGate.Level,
+            FormatLevel = NodeFormats.Current,
         };
         var logger = _services.Parts.Loggers.CreateLogger("Waverless.Cluster");
         var store = new CatalogStore(Metadata);

@@ -222,8 +222,7 @@ internal sealed class ClusterRules(ClusterConnection connection, NodeServices se
             {
                 throw new StorageException(
                     StorageError.Unavailable,
-                    $"The change is stored, but node {node} has rejected it: {refusal.Message} "
-                        + "A node of an earlier release ignores flow rules until you update it."
+                    $"The change is stored, but node {node} has rejected it: {refusal.Message}"
                 );
             }
         }

@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 using Google.Protobuf;
 using Waverless.Apps;
 using Waverless.Cluster.Messages.Wire;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -42,7 +41,7 @@ internal static class CallCodec
             wire.Trace.Context = UnsafeByteOperations.UnsafeWrap(ContextCodec.Encode(context));
         }
 
-        if (EarlierEventVersions.StateOf(context) is { } state)
+        if (context.TraceState is { } state)
         {
             wire.Trace.State = state;
         }
@@ -168,18 +167,23 @@ internal static class CallCodec
         };
     }
 
+    // Release 1.4.0 appends a line with values that the tagged fields contain too.
+    private static string TraceStateOf(string state) => state.Split('\n', 2)[0];
+
     /// <summary>Returns null if the context has a required field of a later version.</summary>
     private static WorkContext? ContextOf(TraceContext? wire)
     {
         wire ??= new();
         var context = new WorkContext
         {
-            Trace = new(wire.High, wire.Low, wire.Span, (byte)wire.Flags),
+            Trace = new(wire.High, wire.Low, wire.Span, (byte)wire.Flags)
+            {
+                State = wire.HasState ? TraceStateOf(wire.State) : null,
+            },
             FairnessKey = wire.FairnessKey is "" ? null : wire.FairnessKey,
             Priority = (byte)(EventPosition.NormalPriority + wire.Priority),
             FollowsEvent = wire.FollowsEvent,
         };
-        context = wire.HasState ? EarlierEventVersions.WithState(context, wire.State) : context;
         if (wire.Context.IsEmpty)
         {
             return context;
@@ -265,9 +269,7 @@ internal static class CallCodec
     )
     {
         var result = Decode(wire, body);
-        var code = wire.HasCode
-            ? (FailureCode)wire.Code
-            : ErrorTexts.OfCall(result.Status, wire.Error, called);
+        var code = (FailureCode)wire.Code;
         return result with
         {
             Error = result.Error is { } error ? CopiedErrors.Track(error, code) : null,

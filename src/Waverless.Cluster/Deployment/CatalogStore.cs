@@ -292,15 +292,6 @@ internal sealed class CatalogStore(IKvStore store)
         }
     }
 
-    /// <summary>Returns the record of a node. Null if the node has not registered yet.</summary>
-    /// <exception cref="StorageException">The metadata cannot be reached.</exception>
-    public async Task<NodeRecord?> FindNodeAsync(NodeId node, CancellationToken ct)
-    {
-        var into = new ArrayBufferWriter<byte>();
-        var read = await store.GetAsync(CatalogKeys.NodeOf(node), into, ct);
-        return read.Found ? NodeRecord.Parser.ParseFrom(into.WrittenSpan) : null;
-    }
-
     /// <summary>Adds the deletion of a package, and returns its number of pieces.</summary>
     private async Task<int> AddDeletesAsync(KvBatch batch, string hash, CancellationToken ct)
     {

@@ -329,13 +329,7 @@ internal sealed class ClusterCatalog(
         // The node may run another version now.
         Drains.Follow(record);
         Removals.Follow(record);
-        if (record.Preparing.Length > 0 && record.IsRemoving)
-        {
-            // Only a node of an earlier release begins a deployment during a removal.
-            var key = CatalogKeys.AckOf(app, record.Deployment, DeployPhase.Ready, _self);
-            await catalog.AckAsync([key], AppOperationException.Pending(app).Message, ct);
-        }
-        else if (record.Preparing.Length > 0)
+        if (record.Preparing.Length > 0)
         {
             var trial = _trials.GetValueOrDefault((app, record.Preparing));
             var preparation = BecomeReadyAsync(record, trial, ct);

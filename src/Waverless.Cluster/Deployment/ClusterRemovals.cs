@@ -59,7 +59,6 @@ internal sealed class ClusterRemovals(
                 return isKept;
             }
 
-            await ThrowIfOutdatedAsync(app, ct);
             // The new number also cancels a deployment that is being prepared.
             var number = ++record.Deployment;
             record.Preparing = "";
@@ -180,21 +179,6 @@ internal sealed class ClusterRemovals(
 
     private async Task<bool> HasDataAsync(string app, CancellationToken ct) =>
         await Remover.HasDataAsync(app) || await Events.ExistOnOtherNodesAsync(app, ct);
-
-    private async Task ThrowIfOutdatedAsync(string app, CancellationToken ct)
-    {
-        foreach (var member in members())
-        {
-            if (await store.FindNodeAsync(member, ct) is { CanRemoveApps: false })
-            {
-                throw new AppOperationException(
-                    AppOperationError.NodeOutdated,
-                    $"App '{app}' was not removed: node {member} runs a release of Waverless that cannot "
-                        + "remove apps. Update all nodes first."
-                );
-            }
-        }
-    }
 
     private async Task RunAsync(string app, RemovalRecord step)
     {

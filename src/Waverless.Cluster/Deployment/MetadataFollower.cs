@@ -23,9 +23,6 @@ internal abstract class MetadataFollower(
     /// <summary>Completes when the records have been applied, or with <see cref="SkipCatchUp"/>.</summary>
     public Task CaughtUp => _caughtUp.Task;
 
-    /// <summary>Whether all records have been applied once.</summary>
-    protected bool IsLoaded { get; private set; }
-
     protected IKvStore Metadata => metadata;
 
     protected BackgroundTasks Tasks => tasks;
@@ -62,7 +59,6 @@ internal abstract class MetadataFollower(
                 await ApplyAsync(entry);
             }
 
-            IsLoaded = true;
             _caughtUp.TrySetResult();
             seen = Interlocked.Add(ref _changes, -seen);
             return seen > 0 ? Round.Again : Round.Done;

@@ -54,8 +54,7 @@ internal sealed class StoredEvents
                 return true;
             }
 
-            // Nodes before 1.2.0 do not know the request.
-            if (response.Reply is null && response.Refusal?.Code != Refusal.Types.Code.Malformed)
+            if (response.Reply is null)
             {
                 throw new StorageException(
                     StorageError.Unavailable,

@@ -110,7 +110,7 @@ internal sealed class PeerProbes(LeaseParts parts, Action changed)
 
     private async Task ProbeAsync(RegisteredNode node, Peer peer, ReachRequest request)
     {
-        // Any answer proves the connection. A node of an earlier release refuses the request.
+        // Any answer proves the connection.
         var response = await SendAsync(node.Id, request, ProbeTimeout * 2);
         var error = response.Reply is { HasError: true } reply
             ? $"Node {node.Id} cannot connect to this node: {reply.Error}"

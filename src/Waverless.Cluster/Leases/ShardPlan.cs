@@ -46,7 +46,6 @@ internal sealed class ShardPlan
     {
         var newest = FindApps(roster, candidates);
         _deferred = GradualUpdate.FindDeferred(roster, candidates, newest);
-        var current = candidates.FindAll(node => node.Host is not null);
         var hasRules =
             candidates.Count > 1
             && candidates.TrueForAll(node => node.Host?.PlacementRules == Rules);
@@ -60,18 +59,7 @@ internal sealed class ShardPlan
         {
             var role = shard == PartitionOwners.MetadataShard ? NodeRoles.Meta : NodeRoles.Worker;
 
-            // A node of an earlier release ignores apps, and passes on every shard that it does not
-            // get by this rule. It must therefore get exactly these shards.
-            if (
-                current.Count < candidates.Count
-                && Pick(shard, WithRole(candidates, role)) is { Host: null } earlier
-            )
-            {
-                _owners[shard] = earlier.Id;
-                continue;
-            }
-
-            var nodes = current;
+            var nodes = candidates;
             IEnumerable<string> apps = _apps[shard] ?? [];
             foreach (var app in apps)
             {

@@ -19,7 +19,7 @@ internal static class BacklogSizes
             (_, request, _, ct) => ReplyAsync(node, request.App, ct)
         );
 
-    /// <summary>Returns null if the node does not respond, and zero for a node before 1.2.0.</summary>
+    /// <summary>Returns null if the node does not respond.</summary>
     public static async Task<BacklogSize?> MeasureAsync(
         PeerClient peers,
         NodeId other,
@@ -36,8 +36,8 @@ internal static class BacklogSizes
             timeout,
             ct
         );
-        return response.Reply is { } reply ? new BacklogSize(reply.PayloadBytes, reply.ReadBytes)
-            : response.Refusal?.Code == Refusal.Types.Code.Malformed ? default(BacklogSize)
+        return response.Reply is { } reply
+            ? new BacklogSize(reply.PayloadBytes, reply.ReadBytes)
             : null;
     }
 

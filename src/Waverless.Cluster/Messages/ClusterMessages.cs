@@ -150,10 +150,7 @@ internal static class ClusterMessages
     /// <summary>Asks for the size of an app's waiting events and timers on the receiver.</summary>
     public const ushort BacklogSize = 89;
 
-    /// <summary>
-    /// Commits to a partition in a database transaction of the sender. Nodes before 1.2.0 refuse this kind,
-    /// whereas they would apply a <see cref="Commit"/> without its transaction.
-    /// </summary>
+    /// <summary>Commits to a partition in a database transaction of the sender.</summary>
     public const ushort TransactionCommit = 104;
 
     /// <summary>Asks the sender of a <see cref="TransactionCommit"/> to store the checked commit.</summary>

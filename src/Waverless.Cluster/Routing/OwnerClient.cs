@@ -164,7 +164,6 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners owners, Time
             $"The request for {partition} to owner node {owner} failed: {reason}"
         )
         {
-            IsUnsupported = response.Refusal?.Code == Refusal.Types.Code.Malformed,
             IsOtherVersion = response.Refusal?.Code == Refusal.Types.Code.OtherVersion,
         };
     }

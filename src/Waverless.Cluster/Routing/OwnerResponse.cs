@@ -18,9 +18,6 @@ internal readonly record struct OwnerResponse<T>(
 )
     where T : class
 {
-    /// <summary>Whether the owner could not read the request, as with a kind that it lacks.</summary>
-    public bool IsUnsupported { get; init; }
-
     /// <summary>Whether the owner runs another version of the app.</summary>
     public bool IsOtherVersion { get; init; }
 }

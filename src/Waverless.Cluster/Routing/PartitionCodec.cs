@@ -1,5 +1,4 @@
 using Waverless.Cluster.Messages.Wire;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
 
@@ -39,13 +38,7 @@ internal static class PartitionCodec
 
     public static CommitResult Result(CommitReply reply)
     {
-        var code = (CommitRejection)reply.Rejection switch
-        {
-            _ when reply.HasCode => (FailureCode)reply.Code,
-            CommitRejection.Unavailable => ErrorTexts.OfUnavailable(reply.Reason),
-            CommitRejection.Overloaded => ErrorTexts.OfOverloaded(reply.Reason),
-            _ => FailureCode.None,
-        };
+        var code = (FailureCode)reply.Code;
         return new(
             (CommitStatus)reply.Status,
             Revision(reply.Revision),
@@ -69,20 +62,14 @@ internal static class PartitionCodec
     public static StorageException Failure(StorageFailure failure)
     {
         var error = (StorageError)failure.Error;
-        var code =
-            failure.HasCode ? (FailureCode)failure.Code
-            : error == StorageError.Unavailable ? ErrorTexts.OfUnavailable(failure.Message)
-            : FailureCode.None;
+        var code = (FailureCode)failure.Code;
         return new(error, CopiedErrors.Track(failure.Message, code)) { Code = code };
     }
 
     public static InvocationRefusedException Failure(LockReply reply)
     {
         var status = (InvocationStatus)reply.Status;
-        var code =
-            reply.HasCode ? (FailureCode)reply.Code
-            : status == InvocationStatus.Unavailable ? ErrorTexts.OfUnavailable(reply.Message)
-            : FailureCode.None;
+        var code = (FailureCode)reply.Code;
         return new(status, CopiedErrors.Track(reply.Message, code)) { Code = code };
     }
 }

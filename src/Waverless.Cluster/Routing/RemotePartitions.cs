@@ -211,15 +211,6 @@ internal sealed class RemotePartitions(OwnerClient client, ValueCache cache)
             return null;
         }
 
-        if (transaction != 0 && response.IsUnsupported)
-        {
-            return CommitResult.Rejected(
-                CommitRejection.Unavailable,
-                $"Node {client.Owners.OwnerOf(p)} owns {p}, and the function's database transaction can be "
-                    + "committed only there until that node runs Waverless 1.2.0. Nothing was written."
-            );
-        }
-
         var code =
             transaction == 0 && response.IsOtherVersion
                 ? FailureCode.OtherVersion
@@ -240,7 +231,7 @@ internal sealed class RemotePartitions(OwnerClient client, ValueCache cache)
             CancellationToken.None,
             mayRepeat: true
         );
-        return response.Reply is not null || response.IsUnsupported;
+        return response.Reply is not null;
     }
 
     /// <summary>

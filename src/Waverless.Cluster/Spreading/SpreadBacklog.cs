@@ -232,7 +232,7 @@ internal sealed class SpreadBacklog(
         );
         lock (_lock)
         {
-            // A node of an earlier release refuses the request, and gets no events.
+            // A node that does not answer gets no events.
             var reply = response.Reply ?? new();
             worker.Slots = reply.Slots;
             if (reply.Room > 0)

@@ -130,11 +130,8 @@ internal sealed class ClusterApps(PartitionOwners owners)
                 .Nodes.Where(node =>
                     node.IsLive
                     && node != roster.Self
-                    && (
-                        node.Host is null
-                            ? node.IsMember
-                            : node.Find(app) is { } other && other.Version != version
-                    )
+                    && node.Find(app) is { } other
+                    && other.Version != version
                 )
                 .Select(node => node.Find(app)?.Partitions ?? 0);
 }

@@ -87,10 +87,7 @@ internal sealed class HostApps
     /// <summary>A text that is equal for nodes with the same <see cref="Apps"/>.</summary>
     public string Versions { get; }
 
-    /// <summary>
-    /// Decodes the details of a registration. Returns null if the node publishes nothing, because it
-    /// runs an earlier release.
-    /// </summary>
+    /// <summary>Decodes the details of a registration. Returns null if there are none.</summary>
     public static HostApps? Decode(ReadOnlyMemory<byte> details)
     {
         try

@@ -1,104 +1,68 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Membership;
-using Waverless.Cluster.Placement;
 using Waverless.Concurrency;
-using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Nodes;
 
 namespace Waverless.Cluster.Updates;
 
-/// <summary>Finds the members and owners that run an earlier release. Thread-safe.</summary>
-internal sealed class NodeFormats(
+/// <summary>Keeps a node from starting beside one that would misread its records. Thread-safe.</summary>
+internal sealed partial class NodeFormats(
     IKvStore metadata,
     IMembership members,
-    PartitionOwners owners,
     BackgroundTasks tasks,
+    ILogger logger,
     CancellationToken stopping
 ) : MetadataFollower(metadata, CatalogKeys.NodePrefix, tasks, stopping)
 {
-    // The features of 1.1.0 must keep working on a node that starts while the metadata is down.
-    private static readonly OutdatedNode Unknown = new(
-        FormatLevel.Carried,
-        "The versions of its nodes are unknown until its metadata is reachable."
-    );
+    /// <summary>The number that this release publishes for the records that it understands.</summary>
+    public const int Current = 4;
 
-    private volatile ImmutableDictionary<NodeId, FormatLevel> _outdated = ImmutableDictionary<
-        NodeId,
-        FormatLevel
-    >.Empty;
-    private volatile Finding? _last;
+    /// <summary>The number of the previous release.</summary>
+    private const int Min = 3;
 
-    /// <summary>Creates a follower that supplies the node's <see cref="FormatGate"/>.</summary>
-    public static NodeFormats Attach(
-        IKvStore metadata,
-        ClusterConnection cluster,
-        NodeServices node
-    )
+    private static readonly TimeSpan PollDelay = TimeSpan.FromMilliseconds(250);
+
+    private volatile ImmutableHashSet<NodeId> _outdated = [];
+
+    /// <summary>Waits until no running member has an outdated number.</summary>
+    /// <remarks>A member that was updated has its old number until it has registered again.</remarks>
+    public async Task AwaitUpdatesAsync(CancellationToken ct)
     {
-        var formats = new NodeFormats(
-            metadata,
-            cluster.Members,
-            cluster.Owners,
-            node.Tasks,
-            cluster.Stopping
-        );
-        var gate = node.Parts.Contexts.Formats;
-        gate.FindOldest = formats.FindOldest;
-        gate.Logger = node.Parts.Loggers.CreateLogger("Waverless.Cluster");
-        return formats;
-    }
-
-    private OutdatedNode? FindOldest()
-    {
-        var (isLoaded, outdated) = (IsLoaded, _outdated);
-        if (!isLoaded || outdated.IsEmpty)
+        NodeId? logged = null;
+        while (FindOutdated() is { } node)
         {
-            return isLoaded ? null : Unknown;
-        }
+            if (node != logged)
+            {
+                LogWaiting(logger, node);
+                logged = node;
+            }
 
-        var (view, map, last) = (members.Current, owners.Map, _last);
-        if (
-            last?.Outdated != outdated
-            || !ReferenceEquals(last.View, view)
-            || !ReferenceEquals(last.Map, map)
-        )
-        {
-            _last = last = new(outdated, view, map);
+            await Tasks.DelayAsync(PollDelay).WaitAsync(ct);
         }
-
-        return last.Oldest;
     }
 
     protected override Task ApplyAsync(KvEntry entry)
     {
         var record = Messages.Wire.NodeRecord.Parser.ParseFrom(entry.Value.Span);
-
-        // Release 1.1.0 is the first that can remove apps.
-        var level = (FormatLevel)Math.Max(record.FormatLevel, record.CanRemoveApps ? 1 : 0);
         var node = new NodeId(record.Node);
-        _outdated =
-            level < FormatGate.Level && node != owners.Self
-                ? _outdated.SetItem(node, level)
-                : _outdated.Remove(node);
+        _outdated = record.FormatLevel < Min ? _outdated.Add(node) : _outdated.Remove(node);
         return Task.CompletedTask;
     }
 
-    private sealed record Finding(
-        ImmutableDictionary<NodeId, FormatLevel> Outdated,
-        MembershipView View,
-        PlacementMap Map
-    )
-    {
-        public OutdatedNode? Oldest { get; } =
-            Outdated
-                .Where(one => View.Find(one.Key)?.IsPresent == true || Map.Owners.Contains(one.Key))
-                .OrderBy(one => (one.Value, one.Key.Value))
-                .Select(one => new OutdatedNode(
-                    one.Value,
-                    $"Node {one.Key} runs an earlier release of Waverless. Update that node, and try again."
-                ))
-                .FirstOrDefault();
-    }
+    [LoggerMessage(
+        1301,
+        LogLevel.Warning,
+        "This node waits, because node {Node} has registered with a release of Waverless that would "
+            + "misread its records. Stop all nodes of releases before 1.4.0."
+    )]
+    private static partial void LogWaiting(ILogger logger, NodeId node);
+
+    private NodeId? FindOutdated() =>
+        _outdated
+            .Where(node => members.Current.Find(node)?.IsPresent == true)
+            .Select(node => (NodeId?)node)
+            .MinBy(node => node!.Value.Value);
 }

@@ -48,12 +48,9 @@ internal sealed class RemoteFunctions(ClusterApps apps, EventPlacer placer) : IR
             : null;
     }
 
-    /// <summary>
-    /// Returns the other nodes that have a function, and the nodes of earlier releases, which may
-    /// have it.
-    /// </summary>
+    /// <summary>Returns the other nodes that have a function.</summary>
     private IEnumerable<RosterNode> HostsOf(FunctionAddress function) =>
         apps.Roster is { } roster && !roster.IsUploaded(function.App)
-            ? roster.Peers.Where(node => node.Host?.Has(function) != false)
+            ? roster.Peers.Where(node => node.Host?.Has(function) == true)
             : [];
 }

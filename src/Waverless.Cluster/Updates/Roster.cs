@@ -7,7 +7,7 @@ namespace Waverless.Cluster.Updates;
 
 /// <summary>A registered node and the details that it has published.</summary>
 /// <param name="Registration">The node's entry in the registry.</param>
-/// <param name="Host">Null if the node runs an earlier release, which publishes nothing.</param>
+/// <param name="Host">Null if the node has published no details.</param>
 /// <param name="IsLive">Whether the node has renewed its registration recently.</param>
 /// <param name="IsOwner">Whether the node owns shards.</param>
 internal sealed record RosterNode(
@@ -182,10 +182,8 @@ internal sealed class Roster
 
     private ImmutableArray<RosterNode> FindConnected(List<RosterNode> members)
     {
-        // Owners that run an earlier release come first, because they never give up their shards.
         var ranked = members
-            .OrderBy(node => node is not { Host: null, IsOwner: true })
-            .ThenBy(node => members.Count(node.IsCutFrom))
+            .OrderBy(node => members.Count(node.IsCutFrom))
             .ThenBy(node => !node.IsOwner)
             // An isolated node must not exclude the others one by one, as their probes fail.
             .ThenBy(node => Nodes.Count(other => other.IsLive && node.IsCutFrom(other)))

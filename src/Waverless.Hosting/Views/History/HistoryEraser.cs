@@ -42,9 +42,7 @@ internal sealed class HistoryEraser(IServiceProvider services)
                 query.With(NodeViews.NodeArgument, $"{id.Value}"),
                 ct
             );
-            return response.Code == ViewResponse.NotFound
-                ? $"Node {id} runs a version before 1.2.0, which cannot erase its history. Update the node."
-                : response.Message;
+            return response.Message;
         }
     }
 }

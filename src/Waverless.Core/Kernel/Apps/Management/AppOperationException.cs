@@ -59,9 +59,6 @@ public enum AppOperationError
     /// <summary>The code or the app folders of a host provide the app.</summary>
     BuiltIn,
 
-    /// <summary>A node runs a release that cannot remove apps.</summary>
-    NodeOutdated,
-
     /// <summary>A removal of the app is unfinished, and continues in the background.</summary>
     RemovalPending,
 

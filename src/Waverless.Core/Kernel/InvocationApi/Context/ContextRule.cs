@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Flow;
 
@@ -33,8 +32,6 @@ internal sealed class ContextRule
     public HeaderHook[] Hooks { get; init; } = [];
 
     public IBaggageSource[] Sources { get; init; } = [];
-
-    public FormatGate Formats { get; } = new();
 
     /// <summary>Whether the service scope of a sender contributes to the context.</summary>
     public bool ReadsScopes => Hooks.Length > 0 || Carried is not null;

@@ -2,14 +2,14 @@ using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
 
-namespace Waverless.Compatibility;
+namespace Waverless.Invocations;
 
-/// <summary>Decodes errors without a code: of nodes up to 1.2.0, extensions and stored records.</summary>
+/// <summary>Decodes errors without a code: those of extensions and of stored records.</summary>
 /// <remarks>The texts are those of the releases, and must not follow changes of the messages.</remarks>
 internal static class ErrorTexts
 {
     /// <summary>Decodes the error of an operation whose status is <c>Unavailable</c>.</summary>
-    public static FailureCode OfUnavailable(string text) =>
+    private static FailureCode OfUnavailable(string text) =>
         text.EndsWith(
             " is being repartitioned, or is not deployed on this host. Nothing was written; try again.",
             StringComparison.Ordinal
@@ -18,30 +18,6 @@ internal static class ErrorTexts
         : text == "A timer fired or changed while it was being set. Try again."
             ? FailureCode.Contended
         : FailureCode.None;
-
-    /// <summary>Decodes the error of a commit whose status is <c>Overloaded</c>.</summary>
-    public static FailureCode OfOverloaded(string text) =>
-        HasPrefix(text, "Backlog quota reached:") ? FailureCode.BacklogQuota : FailureCode.None;
-
-    public static FailureCode OfCall(
-        InvocationStatus status,
-        string text,
-        FunctionAddress called
-    ) =>
-        status switch
-        {
-            InvocationStatus.NotFound
-                when text == $"App '{called.App}' is not deployed."
-                    || HasPrefix(
-                        text,
-                        $"The app '{called.App}' has no function '{called.Function}';"
-                    ) => FailureCode.NotDeployed,
-            InvocationStatus.Unavailable
-                when text == $"The node is stopping; '{called}' was not started." =>
-                FailureCode.Stopping,
-            InvocationStatus.Unavailable => OfUnavailable(text),
-            _ => FailureCode.None,
-        };
 
     /// <summary>Restores the code of an error that a decorator of the engine has reworded.</summary>
     public static FailureCode OfEngine(FailureCode own, string? text) =>

@@ -63,14 +63,7 @@ internal static class EarlierEventVersions
         return true;
     }
 
-    /// <summary>Returns the trace state as earlier releases store it and send it with calls.</summary>
-    public static string? StateOf(in WorkContext context) =>
-        context.Baggage.Scoped is { } scoped
-            ? $"{context.TraceState}\n{scoped}"
-            : context.TraceState;
-
-    /// <summary>Reverses <see cref="StateOf"/>.</summary>
-    public static WorkContext WithState(in WorkContext context, string state)
+    private static WorkContext WithState(in WorkContext context, string state)
     {
         var parts = state.Split('\n', 2);
         return context with
