@@ -7,7 +7,6 @@ using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Leases;
 using Waverless.Cluster.Views;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Entities.Maintenance;
@@ -44,7 +43,6 @@ internal static class NodeFactory
         var options = services.GetRequiredService<IOptions<WaverlessOptions>>().Value;
         CheckDatabaseSettings(services, options);
         services.GetRequiredService<SettingsCheck>().CheckKeys();
-        var behaviors = services.GetRequiredService<Behaviors>();
         var cluster = CreateCluster(services);
         NodeMetrics.Observe(services.GetRequiredService<IMeterFactory>());
         var engine = services.GetRequiredService<IStorageEngine>();
@@ -111,7 +109,6 @@ internal static class NodeFactory
                 Settings = new NodeSettings
                 {
                     NodeId = cluster?.Self.Value ?? 1,
-                    Behaviors = behaviors,
                     ChangeLogRetention =
                         options.ChangeLogRetention ?? NodeLimits.ChangeLogRetention,
                     Memory = memory,

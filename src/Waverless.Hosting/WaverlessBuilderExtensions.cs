@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Entities;
 using Waverless.Entities.Maintenance;
 using Waverless.Functions;
@@ -279,17 +278,6 @@ public static class WaverlessBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.PostConfigure(configure);
         return builder;
-    }
-
-    /// <summary>Selects the defaults of a version. See <see cref="WaverlessOptions.Defaults"/>.</summary>
-    /// <param name="builder">The node's builder.</param>
-    /// <param name="version"><c>1.0</c> to <c>1.3</c>. With another value, the host does not start.</param>
-    public static IWaverlessBuilder UseDefaults(this IWaverlessBuilder builder, string version)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(version);
-        ArgumentNullException.ThrowIfNull(builder);
-
-        return builder.Configure(options => options.Defaults = version);
     }
 
     /// <summary>

@@ -22,17 +22,6 @@ public sealed class WaverlessOptions
     private readonly List<IConfiguration> _sections = [];
 
     /// <summary>
-    /// Release whose behavior applies: <c>1.0</c>, <c>1.1</c>, <c>1.2</c> or <c>1.3</c>. Set <c>1.3</c> in
-    /// new applications. It includes the defaults of 1.2 (see docs/guides/upgrade.md). In code, call
-    /// <c>UseDefaults</c>, which from 1.2 on also registers <c>IKvStore</c> and <c>ITimers</c> without a key.
-    /// </summary>
-    /// <value>Default: null, the behavior of release 1.2.0 without this setting.</value>
-    public string? Defaults { get; set; }
-
-    /// <summary>Single behaviors that override <see cref="Defaults"/>.</summary>
-    public WaverlessCompatibilityOptions Compatibility { get; set; } = new();
-
-    /// <summary>
     /// Folder for data, deployed packages and compiled code. A relative path starts at the host's
     /// content root. If null, everything is kept in memory and is lost when the process ends.
     /// </summary>
@@ -382,13 +371,8 @@ public sealed class WaverlessOptions
     /// <summary>Name of a setting that only <c>UsePostgres</c> reads. Null if none has a value.</summary>
     internal string? PostgresSetting { get; set; }
 
-    internal bool HasNestedDefaults { get; private set; }
-
     /// <summary>Path of the setting that made <see cref="DataFolder"/> null. Null if code did.</summary>
     internal string? NullFolderSetting { get; private set; }
-
-    /// <summary>Names of the compatibility options in the configuration.</summary>
-    internal HashSet<string> CompatibilityKeys { get; } = [];
 
     /// <summary>Returns the sections that were read. The binder would reject such a property.</summary>
     internal IReadOnlyList<IConfiguration> ListSections() => _sections;
@@ -416,10 +400,6 @@ public sealed class WaverlessOptions
             .Where(one => !string.IsNullOrWhiteSpace(one.Value))
             .Select(one => one.Key)
             .Min(StringComparer.Ordinal);
-        CompatibilityKeys.UnionWith(
-            section.GetSection(nameof(Compatibility)).GetChildren().Select(one => one.Key)
-        );
-        HasNestedDefaults |= section.GetSection(nameof(Defaults)).GetChildren().Any();
         var peerTimeout = ConfiguredPeerTimeout;
         var ifNull = DataFolder is null
             ? NullFolderSetting

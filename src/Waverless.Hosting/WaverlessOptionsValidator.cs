@@ -30,7 +30,7 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
 
     public ValidateOptionsResult Validate(string? name, WaverlessOptions options)
     {
-        var defects = BehaviorSettings.Validate(options).ToList();
+        var defects = new List<string>();
         Check(defects, nameof(options.AttemptsMax), options.AttemptsMax, 100);
         Check(defects, nameof(options.GuestThreadsMax), options.GuestThreadsMax, 4_096);
         Check(

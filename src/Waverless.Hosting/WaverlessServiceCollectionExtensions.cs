@@ -8,7 +8,6 @@ using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Exports;
 using Waverless.Flow;
@@ -112,9 +111,6 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton(new AppSources());
         services.AddSingleton<HostResources>();
         HostContainer.AddTo(services);
-        services.AddSingleton(provider =>
-            BehaviorSettings.Resolve(Options(provider), provider.GetRequiredService<NodeLoggers>())
-        );
 
         services.AddSingleton<HostResults>();
         services.AddSingleton(ContextServices.CreateRule);

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
@@ -22,8 +21,7 @@ namespace Waverless.Storage;
 /// Thread-safe.
 /// </summary>
 /// <param name="options">Data folder and settings.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
+internal sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
     : IStorageEngine,
         IStoreMaintenance,
         ITriggerPause,

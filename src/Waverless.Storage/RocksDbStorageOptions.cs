@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -6,8 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Waverless.Storage;
 
 /// <summary>Options of a <see cref="RocksDbStorageEngine"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RocksDbStorageOptions
+internal sealed record RocksDbStorageOptions
 {
     internal const long WriteBufferBytesDefault = 64L * 1024 * 1024;
 

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Waverless.Storage;
 
 /// <summary>
 /// Health of a storage engine, which determines whether it accepts writes. Reads work in every
 /// state.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum StorageHealth
+internal enum StorageHealth
 {
     /// <summary>The engine accepts writes.</summary>
     Serving,

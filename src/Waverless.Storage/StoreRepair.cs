@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Waverless.Kv;
 using Waverless.Storage.Recovery;
 
@@ -8,8 +7,7 @@ namespace Waverless.Storage;
 /// Repairs a store that cannot be opened because its write-ahead log is damaged. A repair loses
 /// acknowledged commits, so prefer restoring a recent backup.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class StoreRepair
+internal static class StoreRepair
 {
     /// <summary>Returns the data that a repair would lose, without changing the store.</summary>
     /// <param name="folder">Data folder of the engine. No engine may have it open.</param>

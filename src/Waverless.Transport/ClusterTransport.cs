@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Waverless.Messaging;
 
 namespace Waverless.Transport;
 
 /// <summary>Creates the transport of a node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ClusterTransport
+internal static class ClusterTransport
 {
     /// <summary>
     /// Creates a transport. Call <see cref="ITransport.ListenAsync"/> to start listening. The

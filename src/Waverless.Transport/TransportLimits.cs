@@ -4,7 +4,7 @@ namespace Waverless.Transport;
 /// Limits of a transport. Unless stated otherwise, a call that exceeds a limit fails immediately
 /// with a typed error.
 /// </summary>
-public sealed record TransportLimits
+internal sealed record TransportLimits
 {
     /// <summary>
     /// Maximum length in bytes of a sent or received message. Use a stream for more data.

@@ -8,7 +8,7 @@ using Waverless.Transport.Wires;
 namespace Waverless.Transport;
 
 /// <summary>Options for the communication of a node with other nodes.</summary>
-public sealed record TransportOptions
+internal sealed record TransportOptions
 {
     /// <summary>
     /// Identity of the node. It is read for each new connection, so its certificate can be renewed.

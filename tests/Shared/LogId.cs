@@ -31,8 +31,7 @@ internal static class LogId
     public const int EventsSuspected = 1130;
     public const int EventRunsAlone = 1131;
     public const int FunctionOutput = 1200;
-    public const int TrapMet = 1300;
-    public const int FormatRefused = 1301;
+    public const int OutdatedNode = 1301;
     public const int FunctionThrew = 1400;
     public const int FunctionAbandoned = 1401;
     public const int AbandonedFunctionThrew = 1402;

@@ -6,7 +6,6 @@ using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
 using Waverless.AspNetCore.Tenancy;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Hosting;

@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Waverless.Apps;
 using Waverless.Cluster.Messages.Wire;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;

@@ -6,7 +6,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Google.Protobuf;
 using Waverless.Cluster.Messages.Wire;
-using Waverless.Compatibility;
 using Waverless.Diagnostics;
 using Waverless.Invocations;
 using Waverless.Serialization;

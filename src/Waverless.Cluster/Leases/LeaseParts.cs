@@ -5,7 +5,6 @@ using Waverless.Cluster.Moves;
 using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
 using Waverless.Cluster.Updates;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations;

@@ -1,4 +1,3 @@
-using Waverless.Compatibility;
 using Waverless.Debouncing;
 using Waverless.Events;
 using Waverless.Jobs;

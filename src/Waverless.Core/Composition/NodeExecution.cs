@@ -1,5 +1,4 @@
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Entities.Storing;
 using Waverless.Events;
 using Waverless.History;

@@ -1,4 +1,3 @@
-using Waverless.Compatibility;
 using Waverless.Debouncing;
 using Waverless.Entities.Maintenance;
 using Waverless.Invocations.Idempotency;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;
@@ -15,8 +14,6 @@ namespace Waverless.Nodes;
 internal sealed record NodeSettings
 {
     public uint NodeId { get; init; } = 1;
-
-    public Behaviors Behaviors { get; init; } = new();
 
     /// <summary>Time for which the change log keeps a commit. Null for no limit.</summary>
     public TimeSpan? ChangeLogRetention { get; init; }

@@ -1,4 +1,3 @@
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
@@ -51,7 +50,6 @@ internal sealed class NodeWrites
         {
             Quotas = events.Quotas,
             Contexts = parts.Contexts,
-            Behaviors = settings.Behaviors,
         };
         Jobs = new JobRuns(
             parts.Engine,

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Hosting.Health;
 using Waverless.Hosting.Packages;

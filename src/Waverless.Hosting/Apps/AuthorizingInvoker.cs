@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;

@@ -45,10 +45,6 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
     /// <summary>The form of the section <c>Waverless</c>, without the keys of other packages.</summary>
     public static SettingShape Shape =>
         field ??= SettingShape.Of<WaverlessOptions>([
-            (
-                nameof(WaverlessOptions.Compatibility),
-                SettingShape.Of<WaverlessCompatibilityOptions>()
-            ),
             (nameof(WaverlessOptions.Packages), SettingShape.Of<PackageLimits>()),
             (nameof(WaverlessOptions.Processes), SettingShape.Of<ProcessOptions>()),
             (HostLimits.Section, SettingShape.CollectionOf(HostLimits.CreateShape())),

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Waverless.Compatibility;
 using Waverless.Hosting.Tenancy;
 using Waverless.Invocations;
 using Waverless.Jobs;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Diagnostics;
 using Waverless.Hosting.Health;
 using Waverless.Invocations;

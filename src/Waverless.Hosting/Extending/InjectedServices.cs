@@ -2,7 +2,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
-using Waverless.Compatibility;
 using Waverless.Hosting.Outputs;
 using Waverless.Hosting.Splitting;
 using Waverless.Jobs;

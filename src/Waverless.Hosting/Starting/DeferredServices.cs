@@ -1,5 +1,4 @@
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Maintenance;

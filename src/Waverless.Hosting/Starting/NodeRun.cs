@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Waverless.Cluster;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Diagnostics.Runs;
 using Waverless.Hosting.Health;

@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Runtime.Managed;
 using Waverless.Serialization;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Waverless.Cluster;
@@ -9,8 +8,7 @@ namespace Waverless.Transport.Identity;
 /// Certificate authority of a cluster. Nodes accept only peers with a certificate that it signed.
 /// Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterAuthority : IDisposable
+internal sealed class ClusterAuthority : IDisposable
 {
     /// <summary>
     /// Period by which new certificates are backdated, so that nodes with a slow clock accept them.

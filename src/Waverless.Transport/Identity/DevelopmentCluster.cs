@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Security.Cryptography;
 
 namespace Waverless.Transport.Identity;
@@ -8,8 +7,7 @@ namespace Waverless.Transport.Identity;
 /// creates the authority in a folder, and the other processes load it from there. Do not use this
 /// class in production, where only one machine should store the authority's key.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DevelopmentCluster
+internal static class DevelopmentCluster
 {
     private const string AuthorityFile = "authority.pem";
     private const string LockFile = "authority.lock";

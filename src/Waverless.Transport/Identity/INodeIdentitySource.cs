@@ -4,7 +4,7 @@ namespace Waverless.Transport.Identity;
 /// Provides the identity that a node uses for new connections. A renewed certificate applies to
 /// later connections, and existing connections stay open. Thread-safe.
 /// </summary>
-public interface INodeIdentitySource
+internal interface INodeIdentitySource
 {
     /// <summary>Current identity. Its node and cluster never change.</summary>
     NodeIdentity Current { get; }

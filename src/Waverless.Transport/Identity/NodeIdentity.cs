@@ -8,7 +8,7 @@ namespace Waverless.Transport.Identity;
 /// Identity of a node: a certificate from the cluster's authority, with its private key.
 /// Thread-safe.
 /// </summary>
-public sealed class NodeIdentity : INodeIdentitySource
+internal sealed class NodeIdentity : INodeIdentitySource
 {
     private readonly Lazy<SslStreamCertificateContext> _context;
 

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Waverless.Transport.Joining;
 
 /// <summary>
 /// Stores issued join tokens. Used tokens are also kept until they expire. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IJoinTokenStore
+internal interface IJoinTokenStore
 {
     /// <summary>Adds a token. Returns false if the store is full.</summary>
     /// <param name="token">Token to add.</param>

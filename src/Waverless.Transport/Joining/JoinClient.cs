@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -12,8 +11,7 @@ using Waverless.Transport.Wires;
 namespace Waverless.Transport.Joining;
 
 /// <summary>Joins a cluster with a one-time token.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class JoinClient
+internal static class JoinClient
 {
     /// <summary>Joins a cluster and obtains a certificate for the node's public key.</summary>
     /// <remarks>

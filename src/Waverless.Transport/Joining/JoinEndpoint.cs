@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -20,8 +19,7 @@ namespace Waverless.Transport.Joining;
 /// Accepts join requests on a separate TCP port with TLS. Each request needs a one-time token.
 /// An unknown token gets no response. An expired or used token gets an error response. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JoinEndpoint : IAsyncDisposable
+internal sealed class JoinEndpoint : IAsyncDisposable
 {
     /// <summary>
     /// Maximum number of join requests that are processed at the same time. Further requests wait.

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Waverless.Transport.Joining;
 
 /// <summary>Reasons why a node could not join the cluster.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum JoinError
+internal enum JoinError
 {
     /// <summary>No node accepts join requests at the address. The token is still valid.</summary>
     Unreachable,

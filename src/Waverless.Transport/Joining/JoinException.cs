@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Waverless.Transport.Joining;
 
 /// <summary>
 /// Thrown if a node could not join a cluster, or if no join token could be issued.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JoinException : IOException
+internal sealed class JoinException : IOException
 {
     /// <summary>Creates an exception.</summary>
     /// <param name="error">Reason for the failure.</param>

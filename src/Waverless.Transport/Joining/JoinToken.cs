@@ -1,5 +1,4 @@
 using System.Buffers.Text;
-using System.ComponentModel;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
@@ -11,8 +10,7 @@ namespace Waverless.Transport.Joining;
 /// One-time token with which a node joins a cluster. Keep its text secret: until the token is used
 /// or expires, anyone with the text can join as this node.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JoinToken
+internal sealed class JoinToken
 {
     private const string Prefix = "wvl1";
     private const int IdBytes = 12;

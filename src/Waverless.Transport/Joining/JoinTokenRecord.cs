@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Waverless.Cluster;
 
 namespace Waverless.Transport.Joining;
@@ -10,8 +9,7 @@ namespace Waverless.Transport.Joining;
 /// Key derived from the token's secret. It is used to verify the proof of a joining node.
 /// </param>
 /// <param name="ExpiresAt">Time at which the token expires.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JoinTokenRecord(
+internal sealed record JoinTokenRecord(
     string Id,
     NodeId Node,
     ReadOnlyMemory<byte> Key,

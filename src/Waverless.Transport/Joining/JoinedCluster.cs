@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Waverless.Transport.Identity;
 
 namespace Waverless.Transport.Joining;
@@ -9,5 +8,4 @@ namespace Waverless.Transport.Joining;
 /// <param name="Nodes">
 /// Some nodes of the cluster, from which the new node gets the addresses of all others.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JoinedCluster(NodeIdentity Identity, ImmutableArray<JoinedNode> Nodes);
+internal sealed record JoinedCluster(NodeIdentity Identity, ImmutableArray<JoinedNode> Nodes);

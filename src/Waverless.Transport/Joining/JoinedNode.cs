@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Waverless.Cluster;
 using Waverless.Messaging;
 using Wire = Waverless.Transport.Protocol.Protos;
@@ -10,8 +9,7 @@ namespace Waverless.Transport.Joining;
 /// <param name="Address">Address of the node.</param>
 /// <param name="Roles">Roles of the node.</param>
 /// <param name="Weight">Capacity of the node relative to others.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JoinedNode(NodeAddress Address, NodeRoles Roles, double Weight)
+internal sealed record JoinedNode(NodeAddress Address, NodeRoles Roles, double Weight)
 {
     /// <summary>
     /// Maximum number of nodes in the response to a join request. The joining node learns about the

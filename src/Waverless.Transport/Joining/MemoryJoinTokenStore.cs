@@ -1,11 +1,9 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
 
 namespace Waverless.Transport.Joining;
 
 /// <summary>Stores join tokens in memory. They are lost when the process ends.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryJoinTokenStore(TimeProvider? time = null) : IJoinTokenStore
+internal sealed class MemoryJoinTokenStore(TimeProvider? time = null) : IJoinTokenStore
 {
     /// <summary>Maximum number of stored tokens.</summary>
     public const int TokensMax = 1000;

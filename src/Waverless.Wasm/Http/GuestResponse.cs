@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Platform;

@@ -101,11 +101,7 @@ public sealed class CarriedValueTests
     public void A_carried_value_is_neither_read_from_nor_written_to_the_trace_state()
     {
         var forged = new WorkContext { Trace = new(1, 1, 1, 0) { State = "a=1\ntenant=forged" } };
-        Assert.Null(EarlierEventVersions.StateOf(forged));
-        Assert.Equal(
-            "a=1",
-            EarlierEventVersions.WithState(forged, "a=1\ntenant=north").Trace.ToContext().TraceState
-        );
+        Assert.Null(forged.TraceState);
     }
 
     [Fact]

@@ -5,7 +5,7 @@ using Waverless.Messaging;
 namespace Waverless.Contracts.Messaging;
 
 /// <summary>Creates and reads message bodies.</summary>
-public static class Bytes
+internal static class Bytes
 {
     public static ReadOnlySequence<byte> Of(long number)
     {

@@ -202,7 +202,7 @@ public abstract class StreamContract : TransportContract
         Assert.Equal(TransportErrorCode.Unreachable, thrown.Error.Code);
     }
 
-    protected static async Task WriteAllAsync(TransportStream stream, byte[] bytes)
+    internal static async Task WriteAllAsync(TransportStream stream, byte[] bytes)
     {
         await stream.Output.WriteAsync(bytes);
         await stream.Output.CompleteAsync();

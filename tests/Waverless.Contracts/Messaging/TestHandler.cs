@@ -4,7 +4,7 @@ using Waverless.Messaging;
 namespace Waverless.Contracts.Messaging;
 
 /// <summary>A handler that calls delegates. By default, it returns the body that it gets.</summary>
-public sealed class TestHandler : ITransportHandler
+internal sealed class TestHandler : ITransportHandler
 {
     public bool ReadsRequestsAtOnce { get; set; }
 

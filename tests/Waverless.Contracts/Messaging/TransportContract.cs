@@ -18,13 +18,13 @@ public abstract class TransportContract : IAsyncLifetime
 
     protected TransportPlace Place => _place!;
 
-    protected TestHandler Handler { get; } = new();
+    internal TestHandler Handler { get; } = new();
 
     /// <summary>Node that sends the requests.</summary>
-    protected ITransport One { get; private set; } = null!;
+    internal ITransport One { get; private set; } = null!;
 
     /// <summary>Node that processes the requests with <see cref="Handler"/>.</summary>
-    protected ITransport Two { get; private set; } = null!;
+    internal ITransport Two { get; private set; } = null!;
 
     /// <summary>Limits of both nodes.</summary>
     protected virtual TransportPlaceLimits Limits => new();
@@ -57,7 +57,7 @@ public abstract class TransportContract : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
-    protected async Task<ITransport> StartAsync(
+    internal async Task<ITransport> StartAsync(
         uint node,
         ITransportHandler handler,
         int port = 0,
@@ -70,11 +70,11 @@ public abstract class TransportContract : IAsyncLifetime
         return transport;
     }
 
-    protected ValueTask<TransportReply> AskAsync(long number, CancellationToken ct = default) =>
+    internal ValueTask<TransportReply> AskAsync(long number, CancellationToken ct = default) =>
         One.SendAsync(Two.Local, new TransportMessage(Kind, Bytes.Of(number)), ct);
 
     /// <summary>Returns the error of a reply. Fails if there is none.</summary>
-    protected static TransportError Error(in TransportReply reply)
+    internal static TransportError Error(in TransportReply reply)
     {
         Assert.NotNull(reply.Error);
         return reply.Error;
@@ -87,7 +87,7 @@ public abstract class TransportContract : IAsyncLifetime
     protected static Task<T> Soon<T>(Task<T> task) => task.WaitAsync(Patience);
 
     /// <summary>Repeats a request until it succeeds, for example after a restart.</summary>
-    protected async Task<long> SendUntilRespondingAsync(NodeAddress to, long number)
+    internal async Task<long> SendUntilRespondingAsync(NodeAddress to, long number)
     {
         using var patience = new CancellationTokenSource(Patience);
         var echoed = await Eventually.ReadAsync(
@@ -106,6 +106,6 @@ public abstract class TransportContract : IAsyncLifetime
         return echoed!.Value;
     }
 
-    protected static TransportMessage Message(byte[] body, ushort kind = Kind) =>
+    internal static TransportMessage Message(byte[] body, ushort kind = Kind) =>
         new(kind, new ReadOnlySequence<byte>(body));
 }

@@ -11,7 +11,7 @@ public abstract class TransportPlace : IAsyncDisposable
     /// <param name="limits">Limits that the test reaches.</param>
     /// <param name="port">Port to listen on. 0 for any free port.</param>
     /// <param name="skew">Time by which the node's clock is ahead.</param>
-    public abstract ITransport Make(
+    internal abstract ITransport Make(
         NodeId node,
         TransportPlaceLimits limits,
         int port = 0,
@@ -19,7 +19,7 @@ public abstract class TransportPlace : IAsyncDisposable
     );
 
     /// <summary>Returns an address without a listener.</summary>
-    public abstract NodeAddress Nowhere(NodeId node);
+    internal abstract NodeAddress Nowhere(NodeId node);
 
     /// <inheritdoc/>
     public virtual ValueTask DisposeAsync()

@@ -274,7 +274,7 @@ public sealed class ClusterRemovalTests
         );
 
     [Fact]
-    public void A_removal_changes_nothing_if_another_host_provides_the_app_or_is_outdated()
+    public void A_removal_changes_nothing_if_another_host_provides_the_app()
     {
         var sim = Create(1, hasDatabase: false);
         sim.OwnApps[3] = [Shop(sim, 1)];
@@ -283,16 +283,6 @@ public sealed class ClusterRemovalTests
             var node = sim.Nodes[1];
             await FillAsync(sim, 1, "old");
             await RefusedAsync(AppOperationError.BuiltIn, RemoveAsync(node, AppDataPolicy.Delete));
-            await node.On(() =>
-                node.Node.Cluster!.Catalog!.Store.RegisterAsync(
-                    new NodeRecord { Node = 2 },
-                    default
-                )
-            );
-            await RefusedAsync(
-                AppOperationError.NodeOutdated,
-                RemoveAsync(node, AppDataPolicy.Delete)
-            );
             await AssertKeysAsync(sim, "old");
             Assert.Null((await node.CallAsync("shop/slow", "0")).Error);
         });

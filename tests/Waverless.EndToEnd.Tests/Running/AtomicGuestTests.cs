@@ -20,7 +20,7 @@ public sealed class AtomicGuestTests
         {
             InstrumentPublished = static (instrument, listening) =>
             {
-                if (instrument.Name == WaverlessTelemetry.TransactionConflicts)
+                if (instrument.Name == "waverless.transaction.conflicts")
                 {
                     listening.EnableMeasurementEvents(instrument);
                 }

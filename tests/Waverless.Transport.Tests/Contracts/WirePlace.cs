@@ -30,7 +30,7 @@ internal sealed class WirePlace(TransportKind kind) : TransportPlace
 
     public TlsPolicy Tls { get; init; } = TlsPolicy.Default;
 
-    public override ITransport Make(
+    internal override ITransport Make(
         NodeId node,
         TransportPlaceLimits limits,
         int port = 0,
@@ -67,7 +67,7 @@ internal sealed class WirePlace(TransportKind kind) : TransportPlace
             }
         );
 
-    public override NodeAddress Nowhere(NodeId node)
+    internal override NodeAddress Nowhere(NodeId node)
     {
         var protocol = kind == TransportKind.Quic ? ProtocolType.Udp : ProtocolType.Tcp;
         var type = kind == TransportKind.Quic ? SocketType.Dgram : SocketType.Stream;

@@ -3,7 +3,6 @@ using System.Security.Claims;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
@@ -225,8 +224,6 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
     /// <summary>Route values, headers and user of the HTTP request. Null if there are none.</summary>
     internal RequestValues? Values =>
         Call.Batch is null ? field ??= RequestInput.ValuesOf(Call) : RequestInput.ValuesOf(Input);
-
-    internal Behaviors Behaviors => _resources.Environment.Behaviors;
 
     /// <summary>Default media type of a JSON response.</summary>
     internal string JsonMediaType =>

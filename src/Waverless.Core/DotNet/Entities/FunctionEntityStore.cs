@@ -1,7 +1,6 @@
 using System.Buffers;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.ComponentModel;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Jobs;

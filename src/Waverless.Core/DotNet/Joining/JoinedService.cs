@@ -1,11 +1,11 @@
 using System.Data.Common;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Serialization;
 using Waverless.Sql;
 using Waverless.Transactions;
 
@@ -90,8 +90,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
         return With(
             outbox?.Join(transaction)
                 ?? throw new InvalidOperationException(
-                    "InTransaction needs a host that calls UsePostgres or UseDbContextOutbox, and that sets "
-                        + "'Waverless:Defaults' to '1.3' or 'Waverless:Compatibility:JoinServices' to true."
+                    "InTransaction needs a host that calls UsePostgres or UseDbContextOutbox."
                 )
         );
     }

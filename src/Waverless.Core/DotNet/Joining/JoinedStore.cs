@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Data.Common;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Entities;
 using Waverless.Entities.Maintenance;

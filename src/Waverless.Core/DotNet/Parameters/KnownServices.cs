@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
-using Waverless.Compatibility;
 
 namespace Waverless.Runtime.Managed;
 

@@ -2,11 +2,11 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Runtime.Middleware;
+using Waverless.Serialization;
 using Waverless.Sql;
 
 namespace Waverless.Runtime.Managed;

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Entities.Storing;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -40,8 +39,6 @@ internal sealed record ManagedEnvironment(
     /// registered service.
     /// </summary>
     public bool HasClients { get; init; }
-
-    public Behaviors Behaviors { get; init; } = new();
 
     /// <summary>Replaces the contracts that code passes with the host's, for HTTP requests.</summary>
     public HostContracts Contracts { get; } = new(Json);

@@ -2,7 +2,6 @@ using System.Collections.Frozen;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Compatibility;
 
 namespace Waverless.Runtime.Managed;
 
@@ -42,7 +41,6 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
             services.GetService<HostJson>() ?? new HostJson()
         )
         {
-            Behaviors = services.GetService<Behaviors>() ?? new(),
             Results = services.GetService<HostResults>() ?? new HostResults(),
             Contexts = services.GetService<Invocations.ContextRule>() ?? new(),
             SourceTargets = [.. services.GetService<IEnumerable<SourceTarget>>() ?? []],

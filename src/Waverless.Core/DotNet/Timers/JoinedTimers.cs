@@ -1,4 +1,3 @@
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;

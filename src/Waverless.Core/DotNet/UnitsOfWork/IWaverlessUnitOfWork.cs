@@ -6,7 +6,6 @@ namespace Waverless.Runtime;
 /// Runs host code as one transaction, like the body of an atomic function. Its keys, entities, rows, timers
 /// and sends commit together. Thread-safe.
 /// </summary>
-/// <remarks>Needs <c>Waverless:Defaults</c> 1.2 or later.</remarks>
 public interface IWaverlessUnitOfWork
 {
     /// <summary>Returns a copy that runs in an app. A host with one app in code can omit this.</summary>

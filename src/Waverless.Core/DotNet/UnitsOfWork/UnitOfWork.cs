@@ -51,13 +51,6 @@ internal sealed class UnitOfWork(
         ArgumentNullException.ThrowIfNull(work);
         ct.ThrowIfCancellationRequested();
         var (invoker, commits) = node();
-        if (commits.Behaviors is not { JoinServices: true, CompleteContexts: true })
-        {
-            throw new InvalidOperationException(
-                "A unit of work needs services and contexts that join its transaction. Set "
-                    + "'Waverless:Defaults' to '1.3', and leave 'JoinServices' and 'CompleteContexts' on."
-            );
-        }
 
         var outer = (InvocationResources.Running?.Host as InvocationHost)?.Run;
         outer = outer?.Commits == commits ? outer : null;

@@ -3,11 +3,11 @@ using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Entities.Json;
 using Waverless.Entities.Keys;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Entities;
 

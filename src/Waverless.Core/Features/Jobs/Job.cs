@@ -1,5 +1,5 @@
 using Waverless.Apps;
-using Waverless.Compatibility;
+using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Compatibility;
 using Waverless.Jobs.Methods;
 using Waverless.Kv;
 using Waverless.Serialization;
@@ -83,7 +82,7 @@ public static class JobsExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(jobs);
-        var payload = JsonCodec.WritePayload(value, type, LossPolicy.Of(jobs));
+        var payload = JsonCodec.WritePayload(value, type, LossPolicy.RefuseStale);
         return jobs.EnqueueAsync(
             function,
             payload,

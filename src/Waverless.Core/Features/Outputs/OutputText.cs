@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Runtime;
 using Waverless.Serialization;
 

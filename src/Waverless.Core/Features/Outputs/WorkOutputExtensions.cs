@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Serialization;

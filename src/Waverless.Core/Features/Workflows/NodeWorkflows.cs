@@ -1,6 +1,5 @@
 using System.Text;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;
@@ -8,6 +7,7 @@ using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Serialization;
 using Waverless.Sql;
 using Waverless.Tenancy;
 using static Waverless.Workflows.WorkflowMessage;
@@ -21,13 +21,11 @@ internal sealed class NodeWorkflows(
     IWorkOutbox? outbox,
     JobRuns runs,
     NodeReadiness ready
-) : WorkSender, IWorkflows, IHasLossPolicy, IHasCatalog
+) : WorkSender, IWorkflows, IHasCatalog
 {
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
 
     private readonly OldMarkers _markers = new(commits);
-
-    public LossPolicy Losses => LossPolicy.RefuseStale;
 
     public CatalogSnapshot Catalog => commits.Catalog;
 

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Kv;
 using Waverless.Serialization;
 
@@ -81,7 +80,7 @@ public static class WorkflowsExtensions
             function,
             id,
             name,
-            JsonCodec.WritePayload(data, type, LossPolicy.Of(workflows)).AsMemory(),
+            JsonCodec.WritePayload(data, type, LossPolicy.RefuseStale).AsMemory(),
             ct
         );
     }
@@ -154,7 +153,7 @@ public static class WorkflowsExtensions
     {
         ArgumentNullException.ThrowIfNull(workflows);
         StartingEvents.DemandData(data);
-        var losses = LossPolicy.Of(workflows);
+        var losses = LossPolicy.RefuseStale;
         return workflows.StartOrRaiseAsync(
             function,
             id,
@@ -215,7 +214,7 @@ public static class WorkflowsExtensions
         JsonTypeInfo<T> type
     )
     {
-        var json = JsonCodec.WritePayload(input, type, LossPolicy.Of(workflows));
+        var json = JsonCodec.WritePayload(input, type, LossPolicy.RefuseStale);
         PayloadReceiver
             .Of((workflows as IHasCatalog)?.Catalog, function)
             .DemandMatch(new(input, type), json);

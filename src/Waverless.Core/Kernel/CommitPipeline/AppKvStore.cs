@@ -1,6 +1,5 @@
 using System.Buffers;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;
@@ -8,6 +7,7 @@ using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Kv.Transfer;
 using Waverless.Locks;
+using Waverless.Serialization;
 
 namespace Waverless.Kv;
 

@@ -1,5 +1,4 @@
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv.Messages;
@@ -38,8 +37,6 @@ internal sealed class CommitPipeline(
     public Lockouts Lockouts => system.Lockouts;
 
     public MessageBinder Binder { get; } = new();
-
-    public required Behaviors Behaviors { get; init; }
 
     /// <summary>The time with which a commit would be stamped now.</summary>
     public DateTimeOffset Now => time.GetUtcNow();

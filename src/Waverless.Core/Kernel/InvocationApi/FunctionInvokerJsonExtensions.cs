@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Serialization;
@@ -41,7 +40,7 @@ public static class FunctionInvokerJsonExtensions
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(invoker);
         var address = FunctionAddress.Parse(function);
-        var body = JsonCodec.WritePayload(input, inputType, LossPolicy.Of(invoker));
+        var body = JsonCodec.WritePayload(input, inputType, LossPolicy.RefuseStale);
         var catalog = (invoker as INodeInvoker)?.Catalog;
         PayloadReceiver.Of(catalog, address).DemandMatch(new(input, inputType), body);
         var peer = ScriptPeer.Of(catalog, address);
@@ -78,7 +77,7 @@ public static class FunctionInvokerJsonExtensions
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(invoker);
         var address = FunctionAddress.Parse(function);
-        var (catalog, losses) = ((invoker as INodeInvoker)?.Catalog, LossPolicy.Of(invoker));
+        var (catalog, losses) = ((invoker as INodeInvoker)?.Catalog, LossPolicy.RefuseStale);
         var app = ITypedApp.Of(catalog, address);
         losses.Report(app?.FindLoss(address, input));
         var type = WebJson.TypeOf(input);

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Compatibility;
 
 namespace Waverless.Serialization;
 

@@ -1,4 +1,4 @@
-namespace Waverless.Compatibility;
+namespace Waverless.Serialization;
 
 /// <summary>Handles values whose JSON would be read as another value.</summary>
 /// <param name="report">Receives each loss.</param>
@@ -12,7 +12,7 @@ internal sealed class LossPolicy(Action<Loss> report)
     public static LossPolicy RefuseStale { get; } =
         new(static loss => throw new NotSupportedException(loss.Message)) { IncludesStale = true };
 
-    /// <summary>Refuses the losses that 1.1.0 refused, for its level, scripts and workflows.</summary>
+    /// <summary>Refuses the losses that 1.1.0 refused, for scripts and its workflows.</summary>
     public static LossPolicy Refuse { get; } =
         new(static loss => RefuseAll.Report(loss.WasAccepted ? null : loss));
 
@@ -27,9 +27,6 @@ internal sealed class LossPolicy(Action<Loss> report)
 
     /// <summary>Whether omissions throw too.</summary>
     public bool IsStrict => this == Refuse || this == RefuseAll || this == RefuseStale;
-
-    /// <summary>Returns the policy of a service. Implementations by users have none.</summary>
-    public static LossPolicy Of(object? service) => (service as IHasLossPolicy)?.Losses ?? Ignore;
 
     /// <summary>Reports a loss. Null has no effect.</summary>
     public void Report(Loss? loss)
@@ -62,10 +59,4 @@ internal sealed record Loss(string Message, bool IsCorruption = false)
                 : loss.WasAccepted ? 0
                 : 1
             );
-}
-
-/// <summary>A service whose extension methods write JSON.</summary>
-internal interface IHasLossPolicy
-{
-    LossPolicy Losses { get; }
 }

@@ -4,7 +4,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Waverless.Compatibility;
+namespace Waverless.Serialization;
 
 /// <summary>Decides whether reads restore the members that have no public setter.</summary>
 internal static class ReadOnlyMembers

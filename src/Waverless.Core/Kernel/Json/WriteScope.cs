@@ -1,6 +1,5 @@
 using System.Collections;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Compatibility;
 
 namespace Waverless.Serialization;
 

@@ -1,9 +1,9 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Kv.Messages;
+using Waverless.Serialization;
 
 namespace Waverless.Kv;
 

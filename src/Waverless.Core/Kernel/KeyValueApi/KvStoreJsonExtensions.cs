@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Serialization;
 
@@ -63,7 +62,7 @@ public static class KvStoreJsonExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(store);
-        var json = JsonCodec.Write(value, type, LossPolicy.Of(store));
+        var json = JsonCodec.Write(value, type, LossPolicy.RefuseStale);
         var batch = new KvBatch { IsSingle = true }.Set(key, json);
         return store.CommitAsync(batch.Declare(value, type), ct);
     }
@@ -99,7 +98,7 @@ public static class KvStoreJsonExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(store);
-        var json = JsonCodec.Write(value, type, LossPolicy.Of(store));
+        var json = JsonCodec.Write(value, type, LossPolicy.RefuseStale);
         var batch = new KvBatch { IsSingle = true }.Set(key, json, lifetime);
         return store.CommitAsync(batch.Declare(value, type), ct);
     }

@@ -1,7 +1,7 @@
 namespace Waverless.Scheduling;
 
 /// <summary>The names of the built-in schedulers.</summary>
-public static class SchedulerNames
+internal static class SchedulerNames
 {
     /// <summary>Selects a random node. All nodes have the same probability.</summary>
     public const string Random = "random";

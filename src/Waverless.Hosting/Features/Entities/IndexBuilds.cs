@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Waverless.Compatibility;
 using Waverless.Entities.Maintenance;
 
 namespace Waverless.Hosting.Entities;

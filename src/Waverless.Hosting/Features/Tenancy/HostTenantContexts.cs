@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Tenancy;
 

@@ -3,8 +3,8 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Outputs;
+using Waverless.Serialization;
 
 namespace Waverless.AspNetCore.Functions;
 

@@ -28,17 +28,6 @@ public sealed class ContextPairTests
     {
         var relay = new ContextRelay(isAmbient, usesTenants);
         await using var cluster = await WebCluster.StartAsync(nodes, relay.Add);
-        await Eventually.HoldsAsync(() =>
-            Enumerable
-                .Range(1, nodes)
-                .All(id =>
-                    cluster
-                        .ServicesOf(id)
-                        .GetRequiredService<Invocations.ContextRule>()
-                        .Formats.Oldest
-                        is null
-                )
-        );
         var expected = new Dictionary<string, string>();
         foreach (var second in ContextRelay.Ways)
         {

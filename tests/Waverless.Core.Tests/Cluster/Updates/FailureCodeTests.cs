@@ -4,7 +4,6 @@ using Waverless.Apps;
 using Waverless.Cluster.Calls;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Routing;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -23,57 +22,6 @@ public sealed class FailureCodeTests
     private const string Stopping = "The node is stopping; 'shop/buy' was not started.";
 
     private static readonly FunctionAddress Buy = new("shop", "buy");
-
-    [Theory]
-    [InlineData(CommitRejection.Unavailable, Fenced, "Repartitioned")]
-    [InlineData(CommitRejection.Overloaded, OverQuota, "BacklogQuota")]
-    [InlineData(
-        CommitRejection.Unavailable,
-        "A timer fired or changed while it was being set. Try again.",
-        "Contended"
-    )]
-    [InlineData(CommitRejection.TransactionFailed, Fenced, "None")]
-    public void A_commit_on_an_earlier_node_gets_its_code(
-        CommitRejection rejection,
-        string text,
-        string code
-    )
-    {
-        var reply = new CommitReply
-        {
-            Status = (uint)CommitStatus.Rejected,
-            Rejection = (uint)rejection,
-            Reason = text,
-        };
-
-        Assert.Equal(code, $"{PartitionCodec.Result(reply).Code}");
-    }
-
-    [Theory]
-    [InlineData(InvocationStatus.NotFound, "App 'shop' is not deployed.", "NotDeployed")]
-    [InlineData(
-        InvocationStatus.NotFound,
-        "The app 'shop' has no function 'buy'; available: pay.",
-        "NotDeployed"
-    )]
-    [InlineData(
-        InvocationStatus.NotFound,
-        "The app 'shop' has no function 'pay'; available: buy.",
-        "None"
-    )]
-    [InlineData(InvocationStatus.Unavailable, Stopping, "Stopping")]
-    [InlineData(InvocationStatus.Unavailable, "'shop/buy': " + Fenced, "Repartitioned")]
-    [InlineData(InvocationStatus.Failed, Stopping, "None")]
-    public void A_call_on_an_earlier_node_gets_its_code(
-        InvocationStatus status,
-        string text,
-        string code
-    )
-    {
-        var reply = new CallReply { Status = (uint)status, Error = text };
-
-        Assert.Equal(code, $"{CallCodec.Decode(reply, default, Buy).Code}");
-    }
 
     [Fact]
     public void Between_current_nodes_only_the_code_decides()
@@ -111,15 +59,6 @@ public sealed class FailureCodeTests
     }
 
     [Fact]
-    public void Earlier_nodes_still_get_the_texts_that_they_compare()
-    {
-        Assert.Equal(Fenced, PartitionFence.ReasonFor("shop"));
-        Assert.Equal(OverQuota, KvRejection.PausedBacklog(Buy, 9, 9).Reason);
-        Assert.Equal(Stopping, CallRejection.Stopping(Buy).Error);
-        Assert.Equal("App 'shop' is not deployed.", KvRejection.UnknownApp("shop"));
-    }
-
-    [Fact]
     public void Only_the_first_word_of_a_stored_error_is_decoded()
     {
         Assert.True(
@@ -135,11 +74,21 @@ public sealed class FailureCodeTests
     {
         var result = PartitionFence.Rejection("shop");
         var read = PartitionCodec.Failure(
-            new StorageFailure { Error = (uint)StorageError.Unavailable, Message = Fenced }
+            new StorageFailure
+            {
+                Error = (uint)StorageError.Unavailable,
+                Message = Fenced,
+                Code = (uint)result.Code,
+            }
         );
 
         var call = CallCodec.Decode(
-            new CallReply { Status = (uint)InvocationStatus.Unavailable, Error = Fenced },
+            new CallReply
+            {
+                Status = (uint)InvocationStatus.Unavailable,
+                Error = Fenced,
+                Code = (uint)result.Code,
+            },
             default,
             Buy
         );

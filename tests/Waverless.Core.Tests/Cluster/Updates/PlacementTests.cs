@@ -164,35 +164,6 @@ public sealed class PlacementTests
         });
     }
 
-    [FullRunTheory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Shards_do_not_bounce_while_hosts_of_an_earlier_release_are_running(
-        bool isRollback
-    ) =>
-        _hosts.Run(async () =>
-        {
-            var running = new Queue<ClusterSimNode>();
-            for (var i = 0; i < 6; i++)
-            {
-                if (i < 3 != isRollback)
-                {
-                    _hosts.Sim.Database!.EarlierReleases.Add(_hosts.NextId.Value);
-                }
-
-                running.Enqueue(await _hosts.StartAsync(App("shop", i < 3 ? "1" : "2")));
-                await _hosts.SettleAsync();
-                Assert.All(running, host => Assert.True(_hosts.ShardsOf(host) > 30));
-                if (running.Count > 3)
-                {
-                    await _hosts.StopAsync(running.Dequeue());
-                    await _hosts.SettleAsync();
-                }
-            }
-
-            Assert.Equal([4u, 5u, 6u], _hosts.OwnersOf("shop", Partitions));
-        });
-
     private static TestApp App(string name, string? code, int partitions = Partitions) =>
         new TestApp(name) { Code = code, Partitions = partitions }.Function(
             "hello",

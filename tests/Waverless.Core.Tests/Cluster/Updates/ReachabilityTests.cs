@@ -57,26 +57,6 @@ public sealed class ReachabilityTests
         });
 
     [Fact]
-    public void An_isolated_host_of_an_earlier_release_gets_no_shard() =>
-        _hosts.Run(async () =>
-        {
-            Isolate(_hosts);
-            var first = await _hosts.StartAsync(Shop);
-            _hosts.Sim.Database!.EarlierReleases.Add(2);
-            await _hosts.StartAsync(Shop);
-
-            // An earlier release reports that it is ready without checking its connections.
-            for (var i = 0; i < 2_000; i++)
-            {
-                _hosts.Tables.Nodes[2].IsReady = true;
-                await _hosts.DelayAsync(0.01);
-            }
-
-            Assert.Equal((All, All), (_hosts.ShardsOf(first), _hosts.Moves));
-            Assert.Null(AlertOf(first));
-        });
-
-    [Fact]
     public void Exactly_one_of_several_isolated_hosts_starting_together_gets_all_shards() =>
         SimSeeds.Run(
             quick: 3,

@@ -80,36 +80,6 @@ public sealed class RollingUpdateTests
         });
     }
 
-    [Fact]
-    public void A_new_function_runs_on_the_new_host_if_an_earlier_release_owns_the_partition()
-    {
-        var hosts = new HostsSim();
-        hosts.Run(async () =>
-        {
-            hosts.Sim.Database!.EarlierReleases.Add(1);
-            var names = Enumerable.Range(0, 8).Select(i => $"app{i}").ToList();
-            var old = await hosts.StartAsync([.. names.Skip(4).Select(name => App(name, "old"))]);
-            var updated = await hosts.StartAsync([.. names.Select(name => App(name, "new"))]);
-            await hosts.SettleAsync();
-
-            Assert.Contains(names[..4], name => hosts.OwnersOf(name)[0] == old.Id);
-            Assert.Contains(names[4..], name => hosts.OwnersOf(name)[0] == old.Id);
-            foreach (var name in names)
-            {
-                var result = await updated.CallAsync($"{name}/new");
-                Assert.True(result.IsCompleted, result.Error);
-                Assert.Equal(1, await HostsSim.CountAsync(updated, name, "n"));
-            }
-        });
-
-        static TestApp App(string name, string function) =>
-            new TestApp(name).Function(
-                function,
-                f => f.Post().Reads("n").Writes("n"),
-                call => HostsSim.AddAsync(call, "n")
-            );
-    }
-
     [FullRunFact]
     public void Events_under_a_former_name_complete_when_the_owner_sends_them_to_another_host()
     {

@@ -61,26 +61,21 @@ public sealed class DeadlineScaleTests
     }
 
     [Theory]
-    [InlineData(1, 10, 1, true)]
-    [InlineData(2, 30, 1, false)]
-    [InlineData(3, 10, 2, false)]
-    [InlineData(4, 1, 3, false)]
+    [InlineData(1, 10, 1)]
+    [InlineData(2, 30, 1)]
+    [InlineData(3, 10, 2)]
+    [InlineData(4, 1, 3)]
     [ExpectsLog(Faults.Database | Faults.Peers | Faults.Store)]
     public void An_owner_serves_no_stale_read_after_a_node_that_it_never_saw_has_taken_over(
         int seed,
         int ownerScale,
-        int otherScale,
-        bool isEarlierRelease
+        int otherScale
     )
     {
         var sim = new ClusterSim(seed, 1, loop => new(loop))
         {
             ScaleOf = id => id == 1 ? ownerScale : otherScale,
         };
-        if (isEarlierRelease)
-        {
-            sim.Database!.EarlierReleases.Add(2);
-        }
 
         Run(
             sim,

@@ -60,9 +60,6 @@ internal sealed class SimDatabase(SimLoop loop)
 
     /// <summary>
     /// Nodes that place shards as earlier releases do: they neither publish nor read details.
-    /// </summary>
-    public HashSet<uint> EarlierReleases { get; } = [];
-
     /// <summary>Nodes whose renewals do not reach the database.</summary>
     public HashSet<uint> CannotRenew { get; } = [];
 

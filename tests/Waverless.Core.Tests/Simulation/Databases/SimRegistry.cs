@@ -8,8 +8,6 @@ internal sealed class SimRegistry(SimDatabase database, ClusterNode self) : IClu
 {
     private bool _isLeaving;
 
-    private bool HasDetails => !database.EarlierReleases.Contains(self.Id.Value);
-
     public Task<RegistryView> RenewAsync(
         bool isReady,
         ReadOnlyMemory<byte> details,
@@ -28,7 +26,7 @@ internal sealed class SimRegistry(SimDatabase database, ClusterNode self) : IClu
             }
 
             own.Node = self;
-            own.Details = HasDetails ? details : default;
+            own.Details = details;
             own.IsLeaving = _isLeaving;
             own.Beat++;
             (own.IsPresent, own.IsReady) = (true, isReady && !_isLeaving);
@@ -46,7 +44,7 @@ internal sealed class SimRegistry(SimDatabase database, ClusterNode self) : IClu
                             node.IsLeaving
                         )
                         {
-                            Details = HasDetails ? node.Details : default,
+                            Details = node.Details,
                         }),
                 ],
                 [.. database.Tables.Shards]

@@ -35,8 +35,8 @@ public sealed class WorkflowReportTests : IDisposable
         Assert.Contains(nameof(WorkflowReportTests), failed);
         Assert.Equal(
             [
-                .. Enumerable.Repeat($"{WaverlessTelemetry.WorkflowStepFailures} app flow 1", 3),
-                $"{WaverlessTelemetry.WorkflowsEnded} app flow Failed 1",
+                .. Enumerable.Repeat("waverless.workflow.step.failures app flow 1", 3),
+                "waverless.workflow.ended app flow Failed 1",
             ],
             _measured
         );
@@ -53,7 +53,7 @@ public sealed class WorkflowReportTests : IDisposable
         await flow.AdvanceAsync(TimeSpan.FromMinutes(1));
 
         Assert.Contains("no bank", _log.Single(LogId.WorkflowFailed));
-        Assert.Equal([$"{WaverlessTelemetry.WorkflowsEnded} app flow Failed 1"], _measured);
+        Assert.Equal(["waverless.workflow.ended app flow Failed 1"], _measured);
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class WorkflowReportTests : IDisposable
         });
 
         Assert.Contains("no longer matches the history", _log.Single(LogId.WorkflowStuck));
-        Assert.Equal([$"{WaverlessTelemetry.WorkflowsStuck} app flow 1"], _measured);
+        Assert.Equal(["waverless.workflow.stuck app flow 1"], _measured);
     }
 
     [Fact]
@@ -205,7 +205,7 @@ public sealed class WorkflowReportTests : IDisposable
             "211",
             string.Concat(
                 _measured
-                    .Where(one => one.Contains(WaverlessTelemetry.WorkflowUnreadEvents))
+                    .Where(one => one.Contains("waverless.workflow.events.unread"))
                     .Select(one => one[^1])
             )
         );

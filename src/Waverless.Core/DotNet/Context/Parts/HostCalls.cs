@@ -1,8 +1,8 @@
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime;
 

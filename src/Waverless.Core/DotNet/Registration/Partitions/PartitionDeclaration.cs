@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Functions;
 
 namespace Waverless.Runtime.Managed;

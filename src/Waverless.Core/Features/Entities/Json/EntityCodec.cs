@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Compatibility;
 using Waverless.Serialization;
 
 namespace Waverless.Entities.Json;

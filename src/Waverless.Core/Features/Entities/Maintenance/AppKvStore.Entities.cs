@@ -1,4 +1,3 @@
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 

@@ -2,9 +2,9 @@ using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Entities.Maintenance;
 

@@ -1,6 +1,6 @@
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Entities.Storing;
 

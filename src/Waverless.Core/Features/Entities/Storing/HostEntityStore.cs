@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Entities.Keys;
 using Waverless.Entities.Maintenance;

@@ -1,5 +1,5 @@
-using Waverless.Compatibility;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Entities.Storing;
 

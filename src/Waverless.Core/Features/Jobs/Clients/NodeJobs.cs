@@ -1,5 +1,4 @@
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;

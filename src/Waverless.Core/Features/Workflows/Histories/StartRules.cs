@@ -1,4 +1,4 @@
-using Waverless.Compatibility;
+using Waverless.Serialization;
 
 namespace Waverless.Workflows;
 

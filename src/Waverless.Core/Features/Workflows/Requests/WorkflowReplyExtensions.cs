@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Serialization;
 
@@ -37,7 +36,7 @@ public static class WorkflowReplyExtensions
         ArgumentNullException.ThrowIfNull(workflows);
         ArgumentNullException.ThrowIfNull(dataType);
         ArgumentNullException.ThrowIfNull(replyType);
-        var json = JsonCodec.WritePayload(data, dataType, LossPolicy.Of(workflows));
+        var json = JsonCodec.WritePayload(data, dataType, LossPolicy.RefuseStale);
         var reply = await workflows.RequestReplyAsync(function, id, name, json, requestId, ct);
         return JsonCodec.Read(reply.Span, replyType)!;
     }
@@ -73,7 +72,7 @@ public static class WorkflowReplyExtensions
             );
         }
 
-        var json = WebJson.Write(data, LossPolicy.Of(workflows));
+        var json = WebJson.Write(data, LossPolicy.RefuseStale);
         var reply = await workflows.RequestReplyAsync(function, id, name, json, requestId, ct);
         return JsonCodec.Read(reply.Span, WebJson.TypeOf<TReply>())!;
     }

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;

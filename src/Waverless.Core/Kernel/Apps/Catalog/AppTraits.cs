@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
-using Waverless.Compatibility;
+using Waverless.Binary;
 
 namespace Waverless.Runtime;
 

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Text.Json;
 
 namespace Waverless.Apps;
@@ -9,8 +8,7 @@ namespace Waverless.Apps;
 /// A graph of functions and their triggers, built from app manifests. An edge from one function to
 /// another means that the first can start the second, by a message or by changing a key. Immutable.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FunctionGraph
+internal sealed class FunctionGraph
 {
     private FunctionGraph(
         ImmutableArray<FunctionAddress> functions,

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Waverless.Apps;
 
 /// <summary>An edge of the graph: one function can start another by changing a key.</summary>
@@ -8,8 +6,7 @@ namespace Waverless.Apps;
 /// <param name="To">Function that is started.</param>
 /// <param name="Trigger">Key pattern of the trigger.</param>
 /// <param name="Kind">Kind of change that starts the function.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GraphEdge(
+internal sealed record GraphEdge(
     FunctionAddress From,
     KeyPattern Change,
     FunctionAddress To,

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Waverless.Apps;
 
 /// <summary>An edge of the graph: one function sends messages to another.</summary>
@@ -7,5 +5,4 @@ namespace Waverless.Apps;
 /// <param name="To">
 /// Function that is started by the messages. It is not necessarily deployed.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GraphMessage(FunctionAddress From, FunctionAddress To);
+internal sealed record GraphMessage(FunctionAddress From, FunctionAddress To);

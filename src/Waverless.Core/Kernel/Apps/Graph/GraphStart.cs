@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Waverless.Apps;
 
 /// <summary>A trigger of a function in the graph.</summary>
@@ -10,8 +8,7 @@ namespace Waverless.Apps;
 /// timer's schedule, the functions whose dead letters are handled, or the name of a source or tool.
 /// Otherwise null.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GraphStart(FunctionAddress Function, GraphStartKind Kind, string? On)
+internal sealed record GraphStart(FunctionAddress Function, GraphStartKind Kind, string? On)
 {
     /// <summary>Returns the triggers of a function in manifest order.</summary>
     internal static IEnumerable<GraphStart> Of(FunctionAddress address, FunctionManifest function)

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Waverless.Apps;
 
 /// <summary>Kinds of triggers that can start a function.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum GraphStartKind
+internal enum GraphStartKind
 {
     /// <summary>An HTTP request.</summary>
     Http,

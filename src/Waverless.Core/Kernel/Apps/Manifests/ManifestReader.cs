@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Text;
 using Waverless.Apps.Reading;
 
@@ -10,8 +9,7 @@ namespace Waverless.Apps;
 /// app with its functions under <c>fns</c>. Functions may also use the older format with
 /// <c>event</c> and <c>args</c>. The maximum file size is 1 MiB.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ManifestReader
+internal static class ManifestReader
 {
     /// <summary>Maximum number of apps in a file.</summary>
     public const int AppsMax = 256;

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Waverless.Messaging;
 
 /// <summary>
@@ -8,8 +6,7 @@ namespace Waverless.Messaging;
 /// opened on demand, kept open, and reopened with backoff. If a connection is lost, only messages
 /// that are in transit on it are lost.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ITransport : IAsyncDisposable
+internal interface ITransport : IAsyncDisposable
 {
     /// <summary>The preferred protocol in lower case: <c>quic</c>, <c>tcp</c> or <c>memory</c>.</summary>
     string Name { get; }

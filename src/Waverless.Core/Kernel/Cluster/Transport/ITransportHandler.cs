@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Waverless.Cluster;
 
 namespace Waverless.Messaging;
@@ -7,8 +6,7 @@ namespace Waverless.Messaging;
 /// Handles messages and streams from other nodes. The methods are called concurrently. A call that
 /// completes asynchronously does not delay other calls.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ITransportHandler
+internal interface ITransportHandler
 {
     /// <summary>
     /// Whether <see cref="OnRequestAsync"/> reads the body only until its first <c>await</c>. The

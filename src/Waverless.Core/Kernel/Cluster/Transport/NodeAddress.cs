@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Waverless.Cluster;
 
 namespace Waverless.Messaging;
@@ -9,8 +8,7 @@ namespace Waverless.Messaging;
 /// <param name="Port">
 /// The port, from 1 to 65535. The transport determines whether it is UDP or TCP.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeAddress(NodeId Id, string Host, int Port)
+internal sealed record NodeAddress(NodeId Id, string Host, int Port)
 {
     /// <summary>
     /// Returns the address in the form <c>id@host:port</c>, which errors and logs use.

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Waverless.Cluster;
 
 namespace Waverless.Messaging;
@@ -7,8 +6,7 @@ namespace Waverless.Messaging;
 /// <param name="Code">The kind of failure.</param>
 /// <param name="At">The node that detected the failure.</param>
 /// <param name="Message">The error message, which contains the address.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransportError(TransportErrorCode Code, NodeId At, string Message)
+internal sealed record TransportError(TransportErrorCode Code, NodeId At, string Message)
 {
     /// <summary>
     /// Whether the receiver may have started to handle the message. If true, repeat the message

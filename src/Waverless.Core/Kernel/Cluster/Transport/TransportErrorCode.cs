@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Waverless.Messaging;
 
 /// <summary>Specifies why a message or a stream failed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TransportErrorCode
+internal enum TransportErrorCode
 {
     /// <summary>No error.</summary>
     None = 0,

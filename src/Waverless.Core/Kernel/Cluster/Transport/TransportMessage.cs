@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using System.Diagnostics;
 
 namespace Waverless.Messaging;
@@ -18,8 +17,7 @@ namespace Waverless.Messaging;
 /// nodes do not need synchronized clocks.
 /// </param>
 /// <param name="Trace">The trace context. The default value means that there is none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TransportMessage(
+internal readonly record struct TransportMessage(
     ushort Kind,
     ReadOnlySequence<byte> Body,
     TimeSpan? Timeout = null,

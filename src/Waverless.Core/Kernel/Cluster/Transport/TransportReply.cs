@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Waverless.Messaging;
@@ -13,8 +12,7 @@ namespace Waverless.Messaging;
     "CA1815:Override equals and operator equals on value types",
     Justification = "A reply owns its buffer, so two replies are never equal."
 )]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct TransportReply : IDisposable
+internal readonly struct TransportReply : IDisposable
 {
     private readonly IDisposable? _owner;
 

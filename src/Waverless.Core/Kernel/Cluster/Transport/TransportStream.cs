@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.IO.Pipelines;
 using Waverless.Cluster;
 
@@ -8,8 +7,7 @@ namespace Waverless.Messaging;
 /// A duplex byte stream to another node, with backpressure in both directions. It is used for large
 /// payloads, direct calls, app code and replication. Each direction is completed separately.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class TransportStream : IDuplexPipe, IAsyncDisposable
+internal abstract class TransportStream : IDuplexPipe, IAsyncDisposable
 {
     /// <summary>The kind of the stream, as specified by the node that opened it.</summary>
     public abstract ushort Kind { get; }

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Waverless.Messaging;
 
 /// <summary>Thrown when a stream between nodes fails.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TransportStreamException : IOException
+internal sealed class TransportStreamException : IOException
 {
     /// <summary>Creates an exception for a failed stream.</summary>
     /// <param name="error">The error.</param>

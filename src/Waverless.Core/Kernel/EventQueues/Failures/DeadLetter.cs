@@ -1,5 +1,5 @@
 using Waverless.Apps;
-using Waverless.Compatibility;
+using Waverless.Invocations;
 using Waverless.Kv;
 
 namespace Waverless.Events;

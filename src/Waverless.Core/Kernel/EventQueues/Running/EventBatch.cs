@@ -1,4 +1,3 @@
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Runtime;
 

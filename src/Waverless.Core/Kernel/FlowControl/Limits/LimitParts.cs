@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Kv;
 

@@ -6,7 +6,6 @@ using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Primitives;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Serialization;
 
 namespace Waverless.Invocations;

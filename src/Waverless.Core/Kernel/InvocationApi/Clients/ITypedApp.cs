@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Compatibility;
+using Waverless.Serialization;
 
 namespace Waverless.Invocations;
 

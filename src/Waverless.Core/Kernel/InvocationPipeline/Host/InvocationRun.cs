@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;
@@ -100,8 +99,6 @@ internal sealed class InvocationRun : IFetchMeter, IDisposable
     public TimeProvider Time => _function.App.Time;
 
     public CommitPipeline Commits => Node.Commits;
-
-    public Behaviors Behaviors => Commits.Behaviors;
 
     /// <summary>Time before a nested run began, and waits for locks and commit rights.</summary>
     public TimeSpan IdleTime

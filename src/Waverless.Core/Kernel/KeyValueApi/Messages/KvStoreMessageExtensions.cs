@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Compatibility;
 using Waverless.Serialization;
 
 namespace Waverless.Kv;
@@ -82,7 +81,7 @@ public static class KvStoreMessageExtensions
     ) =>
         store.EnqueueAsync(
             function,
-            JsonCodec.WritePayload(value, type, LossPolicy.Of(store)),
+            JsonCodec.WritePayload(value, type, LossPolicy.RefuseStale),
             MessageOptions.ForJson(options, new(value, type)),
             ct
         );

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Waverless.Kv;
 
-namespace Waverless.Compatibility;
+namespace Waverless.Invocations;
 
 /// <summary>Keeps the code of an error that an engine, runtime or middleware of the host copies.</summary>
 /// <remarks>

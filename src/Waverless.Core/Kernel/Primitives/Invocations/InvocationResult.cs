@@ -1,6 +1,5 @@
 using System.Text;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Kv;
 

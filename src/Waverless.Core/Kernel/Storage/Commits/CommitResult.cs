@@ -1,4 +1,4 @@
-using Waverless.Compatibility;
+using Waverless.Invocations;
 
 namespace Waverless.Kv;
 

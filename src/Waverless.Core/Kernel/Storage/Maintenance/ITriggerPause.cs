@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Waverless.Kv;
 
 namespace Waverless.Maintenance;
@@ -7,8 +6,7 @@ namespace Waverless.Maintenance;
 /// Implemented by storage engines that store whether triggers are paused. Restoring a backup pauses
 /// the triggers. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ITriggerPause
+internal interface ITriggerPause
 {
     /// <summary>
     /// Whether triggers are paused. Events do not start functions during a pause.

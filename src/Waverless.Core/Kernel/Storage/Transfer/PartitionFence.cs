@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using Waverless.Apps;
-using Waverless.Compatibility;
+using Waverless.Invocations;
 
 namespace Waverless.Kv.Transfer;
 

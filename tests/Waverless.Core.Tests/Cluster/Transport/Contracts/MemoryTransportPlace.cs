@@ -16,7 +16,7 @@ internal sealed class MemoryTransportPlace : TransportPlace
     private int _lastPort;
 
     // Ignores the clock skew, because the in-memory transport uses no clocks of nodes.
-    public override ITransport Make(
+    internal override ITransport Make(
         NodeId node,
         TransportPlaceLimits limits,
         int port = 0,
@@ -35,5 +35,5 @@ internal sealed class MemoryTransportPlace : TransportPlace
             }
         );
 
-    public override NodeAddress Nowhere(NodeId node) => new(node, "memory", ++_lastPort);
+    internal override NodeAddress Nowhere(NodeId node) => new(node, "memory", ++_lastPort);
 }

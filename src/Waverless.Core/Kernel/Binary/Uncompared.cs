@@ -1,4 +1,4 @@
-namespace Waverless.Compatibility;
+namespace Waverless.Binary;
 
 /// <summary>Holds a member of a released record, so that the member takes no part in equality.</summary>
 internal readonly record struct Uncompared<T>(T? Value)

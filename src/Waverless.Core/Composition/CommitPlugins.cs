@@ -10,7 +10,7 @@ using Waverless.Tenancy;
 using Waverless.Timers;
 using Waverless.Workflows;
 
-namespace Waverless.Compatibility;
+namespace Waverless.Nodes;
 
 /// <summary>Lists the plugins of the commit pipeline.</summary>
 internal static class CommitPlugins
