@@ -13,7 +13,7 @@ using Waverless.Workflows;
 
 namespace Waverless.Storage.Postgres.Exports;
 
-[ExpectsLog(Faults.Functions, LogId.EventParked)]
+[ExpectsLog(Faults.Functions, LogId.EventParked, LogId.ImportPaused)]
 public sealed class TenantTransferTests
 {
     [FullRunTheory]
@@ -29,7 +29,7 @@ public sealed class TenantTransferTests
         var job = await old.FillAsync("acme");
         await SettleAsync(source);
 
-        await desk.ImportAsync("acme", await old.ExportAsync("acme"));
+        await ImportAndResumeAsync(desk, await old.ExportAsync("acme"));
         await SettleAsync(target);
 
         Assert.Empty(await desk.FindAsync("globex"));
@@ -95,7 +95,7 @@ public sealed class TenantTransferTests
         var other = await desk.FillAsync("globex");
         await SettleAsync(host);
         await desk.FinishAsync("globex", other);
-        await desk.ImportAsync("acme", lines);
+        await ImportAndResumeAsync(desk, lines);
         await SettleAsync(host);
         await desk.FinishAsync("acme", job);
     }
@@ -251,7 +251,7 @@ public sealed class TenantTransferTests
                 await Assert.ThrowsAsync<StorageException>(() => desk.ImportAsync("acme", lines));
                 await desk.EraseAsync("acme");
                 Assert.Empty(await desk.FindAsync("acme"));
-                await desk.ImportAsync("acme", lines);
+                await ImportAndResumeAsync(desk, lines);
                 await desk.FinishAsync("acme", job);
             }
         );
@@ -269,7 +269,6 @@ public sealed class TenantTransferTests
     }
 
     [FullRunFact]
-    [ExpectsLog(LogId.ImportPaused)]
     public async Task The_workflows_from_before_the_tenants_are_exported_and_erased()
     {
         var folder = Directory.CreateTempSubdirectory("waverless-").FullName;
@@ -303,12 +302,7 @@ public sealed class TenantTransferTests
                 desk.ImportAsync("acme", lines.Replace("\"8t\"", "\"4t\""))
             );
             Assert.Contains("cannot move", moved.Message);
-            await desk.ImportAsync("acme", lines);
-            using (TenantScope.BeginAcross())
-            {
-                await desk.Get<IFlowControl>().ResumeAsync(FlowTarget.ForKey("acme"));
-            }
-
+            await ImportAndResumeAsync(desk, lines);
             using var scope = TenantScope.Begin("acme");
             await desk.Get<IWorkflows>().RaiseEventAsync("desk/flow", "of-acme", "go", "!");
             Assert.Equal(
@@ -359,7 +353,7 @@ public sealed class TenantTransferTests
         await desk.EraseAsync("acme");
 
         await using var other = await StartAsync(1);
-        await new BusyTenants(other.Services).ImportAsync("acme", lines);
+        await ImportAndResumeAsync(new(other.Services), lines);
         await other.RunUntilIdleAsync();
         Assert.Single(other.Invocations);
 
@@ -413,6 +407,13 @@ public sealed class TenantTransferTests
 
     private static Task<WaverlessTestHost> StartAsync(int partitions) =>
         WaverlessTestHost.StartAsync(w => BusyTenants.Add(w, partitions));
+
+    private static async Task ImportAndResumeAsync(BusyTenants desk, string lines)
+    {
+        await desk.ImportAsync("acme", lines);
+        using var across = TenantScope.BeginAcross();
+        await desk.Get<IFlowControl>().ResumeAsync(FlowTarget.ForKey("acme"));
+    }
 
     private static async Task SettleAsync(WaverlessTestHost host) =>
         await Assert.ThrowsAsync<FailedEventsException>(() => host.RunUntilIdleAsync());

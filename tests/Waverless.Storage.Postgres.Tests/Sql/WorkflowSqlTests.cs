@@ -186,16 +186,16 @@ public sealed class WorkflowSqlTests : IAsyncDisposable
     }
 
     [FullRunFact]
-    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task Code_outside_of_steps_gets_no_transaction()
     {
-        var workflow = await RunAsync(flow =>
+        Exception? refusal = null;
+        await RunAsync(flow =>
         {
-            flow.Services.GetRequiredService<NpgsqlTransaction>();
+            refusal = Record.Exception(flow.Services.GetRequiredService<NpgsqlTransaction>);
             return Task.FromResult(0L);
         });
 
-        Assert.Contains("to the steps of workflows", workflow.Error);
+        Assert.Contains("to the steps of workflows", refusal?.Message);
     }
 
     private static IWorkflows WorkflowsOf(PostgresHost host) =>
