@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Npgsql;
 using Waverless.ReleaseNode;
 
 namespace Waverless.Releases.Updating;
@@ -8,6 +9,7 @@ namespace Waverless.Releases.Updating;
 public sealed class RollingUpdateTests
 {
     private const int OrdersAfterChange = 10;
+    private const string FirstFormat = "postgres in format 1";
 
     private static readonly string Today = Path.Combine(
         AppContext.BaseDirectory,
@@ -20,6 +22,7 @@ public sealed class RollingUpdateTests
     [InlineData("disks")]
     [InlineData("disks", "--Waverless:Defaults=1.3")]
     [InlineData("postgres")]
+    [InlineData(FirstFormat)]
     [InlineData("postgres", "--Waverless:Defaults=1.3")]
     public async Task Every_effect_occurs_once_in_an_update_from_the_previous_release(
         string store,
@@ -31,8 +34,13 @@ public sealed class RollingUpdateTests
             released is null,
             "Runs only in `.ci/deep update`, which builds the release."
         );
-        using var server = store == "postgres" ? PostgresServer.Start() : null;
+        using var server = store == "disks" ? null : PostgresServer.Start();
         using var hosts = new Hosts(server?.ConnectionString);
+        if (store == FirstFormat)
+        {
+            await CreateFirstFormatAsync(hosts, released, server!.ConnectionString);
+        }
+
         var all = Enumerable.Range(0, Hosts.Count);
         await Task.WhenAll(all.Select(host => hosts.StartAsync(host, released, releasedSettings)));
 
@@ -48,6 +56,16 @@ public sealed class RollingUpdateTests
 
         await ForEachAsync(_orders, order => VerifyAsync(hosts, order));
         TestContext.Current.TestOutputHelper?.WriteLine($"{_orders.Count} orders are complete.");
+    }
+
+    /// <summary>The released hosts then keep writing format 1 after the first new host converts it.</summary>
+    private static async Task CreateFirstFormatAsync(Hosts hosts, string released, string database)
+    {
+        await hosts.StartAsync(0, released);
+        await hosts.StopAsync(0);
+        await using var source = NpgsqlDataSource.Create(database);
+        await using var command = source.CreateCommand("UPDATE wv_cluster SET format = 1");
+        await command.ExecuteNonQueryAsync();
     }
 
     private static Task ForEachAsync(IEnumerable<Order> orders, Func<Order, Task> action) =>
