@@ -1,12 +1,13 @@
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
+using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Tenancy;
 
 namespace Waverless.Storage.Postgres.Exports;
 
-[ExpectsLog(Faults.Peers | Faults.Functions, LogId.EventParked)]
+[ExpectsLog(Faults.Peers | Faults.Functions, LogId.EventParked, LogId.ImportPaused)]
 public sealed class TenantErasureTests
 {
     [FullRunFact]
@@ -49,6 +50,11 @@ public sealed class TenantErasureTests
         }
 
         await two.ImportAsync("acme", lines);
+        using (TenantScope.BeginAcross())
+        {
+            await two.Get<IFlowControl>().ResumeAsync(FlowTarget.ForKey("acme"));
+        }
+
         await one.FinishAsync("acme", job);
         await two.FinishAsync("globex", other);
     }
