@@ -107,7 +107,7 @@ public sealed class ConfinedGuestTests
         await node.DeployAsync(Module(Rpc, "new", "i32.const 3"), "new");
         var sitting = node.RunAsync(
             Module(
-                Rpc,
+                "fns: {run: {rpc: , calls: [host/grown]}}",
                 "host/grown",
                 Grow + Import("call", 0, 10, 0, 0, 0, 0, 0, 999) + "(loop (br 0))"
             )

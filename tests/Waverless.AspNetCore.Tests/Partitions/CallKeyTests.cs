@@ -59,7 +59,7 @@ public sealed class CallKeyTests
         ("nested", $$$"""{"account":{"accountId":"{{{Id.ToUpperInvariant()}}}"}}""", null, 200, Id),
         ("renamed", """{"account":{"no":12}}""", null, 200, "12"),
         ("renamed", """{"account":{"number":12}}""", null, 400, "is missing"),
-        ("whole", "\"a b\"", null, 200, "a b"),
+        ("whole", "\"a b\"", null, 400, "missing from the query string"),
         ("whole?tenant=a", null, null, 200, "a"),
         ("whole?other=a", null, null, 400, "is missing"),
         ("a.a/calls", null, null, 200, "a.a none --b-2Ec d --e f g"),

@@ -24,7 +24,7 @@ public sealed class AsyncCallTests : IDisposable
             "respond-async",
             Assert.Single(response.Headers.GetValues("Preference-Applied"))
         );
-        Assert.StartsWith("bank", await IdAsync(response), StringComparison.Ordinal);
+        Assert.EndsWith(".bank", await IdAsync(response), StringComparison.Ordinal);
         Assert.Equal(0, _bank.Runs);
         _bank.Gate.SetResult();
         await UntilRunsAsync(1);

@@ -58,7 +58,7 @@ public sealed class AtomicGuestTests
             var guests = Enumerable.Range(0, 16).Select(_ => node.TextAsync($"{app}/increment"));
             var running = Task.WhenAll(guests);
             expected += 16;
-            while (!running.IsCompleted)
+            while (!running.IsCompleted && Interlocked.Read(ref conflicts) == 0)
             {
                 expected += await TryAddAsync(store) ? 1 : 0;
             }

@@ -59,7 +59,7 @@ public sealed class ExportRoutesTests(SharedNodes nodes) : IClassFixture<SharedN
     }
 
     [FullRunFact]
-    [ExpectsLog(Faults.Functions, LogId.EventParked)]
+    [ExpectsLog(Faults.Functions, LogId.EventParked, LogId.ImportPaused)]
     public async Task No_view_shows_part_of_an_import()
     {
         await using var node = await WebNode.StartAsync(w => BusyTenants.Add(w));
