@@ -20,7 +20,7 @@ internal static partial class Log
         4071,
         LogLevel.Warning,
         "A node with the HTTP settings [{Sender}] forwards requests, but this node runs them with [{Own}]. "
-            + "Use the same 'Waverless:Http:StrictBinding', ConfigureHttpJson() and AddProblemDetails()."
+            + "Use the same ConfigureHttpJson() and AddProblemDetails()."
     )]
     public static partial void RequestSettingsDiffer(ILogger logger, string sender, string own);
 
