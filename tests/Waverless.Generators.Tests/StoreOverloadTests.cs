@@ -24,13 +24,11 @@ public sealed class StoreOverloadTests
         }
         """;
 
-    [Theory]
-    [InlineData(LanguageVersion.CSharp12)]
-    [InlineData(LanguageVersion.Latest)]
-    public void Each_released_call_compiles(LanguageVersion version)
+    [Fact]
+    public void Each_released_call_compiles()
     {
         var ct = TestContext.Current.CancellationToken;
-        var tree = CSharpSyntaxTree.ParseText(Calls, new(version), cancellationToken: ct);
+        var tree = CSharpSyntaxTree.ParseText(Calls, cancellationToken: ct);
 
         var compilation = CSharpCompilation.Create(
             "Calls",

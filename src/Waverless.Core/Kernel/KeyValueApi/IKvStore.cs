@@ -73,6 +73,7 @@ public interface IKvStore
     /// store was restored from a backup after the token was created. Other errors: the store is
     /// closed or failed.
     /// </exception>
+    [OverloadResolutionPriority(1)]
     ValueTask<KvScanPage> ScanAsync(KvScan scan, CancellationToken ct = default);
 
     /// <summary>
