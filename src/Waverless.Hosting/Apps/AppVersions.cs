@@ -28,6 +28,17 @@ internal sealed class AppVersions(
             ? Packages.PackageZip.Unpack(zip, app)
         : folders.Packages.Read(app, hash);
 
+    /// <summary>Returns a package with the rules of the stored version that has the same content.</summary>
+    /// <remarks>
+    /// Nodes do not load the active version again, so other rules would only apply after a restart.
+    /// </remarks>
+    /// <exception cref="Kv.StorageException">The cluster's metadata is unavailable.</exception>
+    public async Task<AppPackage> KeepRulesAsync(AppPackage package, CancellationToken ct)
+    {
+        var stored = await FindManifestAsync(package.Manifest.Name, package.ContentHash, ct);
+        return stored is { IsEarlierUpload: true } ? package.AsEarlierUpload() : package;
+    }
+
     /// <summary>
     /// Returns the versions of an app, newest first. Empty if the app does not exist.
     /// </summary>
@@ -115,5 +126,35 @@ internal sealed class AppVersions(
         }
 
         await installer.InstallAsync(folders.Packages.Read(app, version.Hash), ct);
+    }
+
+    private async Task<AppManifest?> FindManifestAsync(
+        string app,
+        string hash,
+        CancellationToken ct
+    )
+    {
+        if (
+            node.Catalog.Current.Apps.TryGetValue(app, out var active)
+            && active.Version.Hash == hash
+        )
+        {
+            return active.Manifest;
+        }
+
+        if ((await ListAsync(app, ct)).All(version => version.Hash != hash))
+        {
+            return null;
+        }
+
+        try
+        {
+            return (await ReadAsync(app, hash, ct)).Manifest;
+        }
+        catch (AppRejectedException)
+        {
+            // An upload replaces a damaged version.
+            return null;
+        }
     }
 }

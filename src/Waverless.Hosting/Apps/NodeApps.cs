@@ -76,6 +76,7 @@ internal sealed class NodeApps(
                     AppOperationException.ThrowIfChanged(package, current ?? "");
                 }
 
+                package = await Versions.KeepRulesAsync(package, CancellationToken.None);
                 await Installer.InstallAsync(package, CancellationToken.None);
                 return package.ContentHash;
             },

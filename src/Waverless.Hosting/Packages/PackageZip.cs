@@ -60,11 +60,6 @@ internal static class PackageZip
     {
         var package = AppPackageReader.FromZip(zip, app, Limits, isRestored: true, isStored: true);
         using var archive = new ZipArchive(new MemoryStream(zip));
-        return archive.Comment == CurrentRules
-            ? package
-            : package with
-            {
-                Manifest = package.Manifest with { IsEarlierUpload = true },
-            };
+        return archive.Comment == CurrentRules ? package : package.AsEarlierUpload();
     }
 }

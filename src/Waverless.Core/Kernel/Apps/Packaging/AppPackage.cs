@@ -67,6 +67,13 @@ public sealed record AppPackage(
             FormerHash = ContentHash,
         };
 
+    /// <summary>Returns the package with <see cref="AppManifest.IsEarlierUpload"/>.</summary>
+    internal AppPackage AsEarlierUpload() =>
+        this with
+        {
+            Manifest = Manifest with { IsEarlierUpload = true },
+        };
+
     /// <summary>Warnings about file names whose encoding had to be guessed.</summary>
     internal ImmutableArray<string> NameWarnings { get; init; } = [];
 
