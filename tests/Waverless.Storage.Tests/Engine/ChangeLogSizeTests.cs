@@ -14,12 +14,17 @@ public sealed class ChangeLogSizeTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(null, null, 22, 24)]
-    [InlineData(null, MiB, 13, 16)]
-    [InlineData(null, 20 * MiB, 17, 20)]
-    [InlineData(64 * MiB, MiB, 22, 24)]
-    [InlineData(2 * MiB, null, 1, 2)]
-    public async Task A_quota_limits_the_change_log_unless_a_size_is_set(
+    [InlineData(false, null, null, 13, 16)]
+    [InlineData(false, null, 20 * MiB, 13, 16)]
+    [InlineData(false, 64 * MiB, MiB, 22, 24)]
+    [InlineData(false, 2 * MiB, null, 1, 2)]
+    [InlineData(true, null, null, 22, 24)]
+    [InlineData(true, null, MiB, 13, 16)]
+    [InlineData(true, null, 20 * MiB, 17, 20)]
+    [InlineData(true, 64 * MiB, MiB, 22, 24)]
+    [InlineData(true, 2 * MiB, null, 1, 2)]
+    public async Task Without_a_size_a_new_log_has_16_MiB_and_an_earlier_log_its_quota(
+        bool isEarlier,
         long? max,
         long? quota,
         int low,
@@ -27,6 +32,12 @@ public sealed class ChangeLogSizeTests
     )
     {
         var disk = new MemoryDisk();
+        if (isEarlier)
+        {
+            await using var engine = await OpenAsync(new(), disk);
+            await EarlierPartition.CreateAsync(engine, P);
+        }
+
         for (var start = 1; start <= 3; start++)
         {
             await using var engine = await OpenAsync(new() { ChangeLogBytesMax = max }, disk);
