@@ -136,7 +136,6 @@ internal static class LogId
     public const int NoWebAssembly = 4032;
     public const int IndexNotBuilt = 4033;
     public const int ExtensionFailed = 4070;
-    public const int StartedWithout = 4093;
     public const int CommitUnresolved = 4500;
     public const int DatabaseHistoryLost = 4501;
     public const int WaitingForDatabase = 4502;

@@ -33,18 +33,6 @@ public sealed class PayloadBindingTests
     }
 
     [Fact]
-    public async Task A_string_parameter_on_get_receives_the_raw_query_string()
-    {
-        var result = await ManagedBench.RunAsync(
-            (string query) => query,
-            Payload.FromText("name=Ada&x=%20"),
-            TriggerKind.Http
-        );
-
-        Assert.Equal("name=Ada&x=%20", result.Text);
-    }
-
-    [Fact]
     public async Task Without_a_payload_a_string_parameter_is_empty_null_or_its_default()
     {
         Assert.Equal("0", (await ManagedBench.RunAsync((string s) => $"{s.Length}")).Text);

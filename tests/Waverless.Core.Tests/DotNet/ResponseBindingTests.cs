@@ -45,11 +45,16 @@ public sealed class ResponseBindingTests
     }
 
     [Theory]
-    [InlineData("string")]
-    [InlineData("null string")]
-    [InlineData("bytes")]
-    [InlineData("object")]
-    public async Task The_context_can_override_the_content_type(string kind)
+    [InlineData("string", TriggerKind.Rpc, "text/csv")]
+    [InlineData("bytes", TriggerKind.Rpc, "text/csv")]
+    [InlineData("object", TriggerKind.Rpc, "text/csv")]
+    [InlineData("null string", TriggerKind.Http, "text/csv")]
+    [InlineData("null string", TriggerKind.Rpc, null)]
+    public async Task The_context_overrides_the_content_type_unless_code_receives_null(
+        string kind,
+        TriggerKind trigger,
+        string? expected
+    )
     {
         var inner = Function(kind);
         Delegate function = inner switch
@@ -60,7 +65,10 @@ public sealed class ResponseBindingTests
             _ => throw new ArgumentException(kind),
         };
 
-        Assert.Equal("text/csv", (await ManagedBench.RunAsync(function)).ContentType);
+        Assert.Equal(
+            expected,
+            (await ManagedBench.RunAsync(function, default, trigger)).ContentType
+        );
     }
 
     [Fact]

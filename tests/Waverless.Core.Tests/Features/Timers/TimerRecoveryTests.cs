@@ -190,13 +190,19 @@ public sealed class TimerRecoveryTests
     {
         var story = new TimerStory { Sim = { Settings = new() { BacklogSoftMax = 20 } } };
         var open = new TaskCompletionSource();
-        story.Work = _ => open.Task;
+        story.App.Function("work", f => f.OnMessage(), _ => open.Task);
         story.Sim.Run(async () =>
         {
             var node = await story.Sim.BootAsync();
+            for (var sent = 0; sent < 10; sent++)
+            {
+                await node.Store("app").EnqueueTextAsync("work", "");
+            }
+
             await SetAsync(node, story);
             await story.Sim.DelayAsync(20_000);
             Assert.Equal(10, node.Node.Backlog.Of("app"));
+            Assert.Empty(story.Ran);
             open.SetResult();
             await story.Sim.UntilAsync(() => story.Ran.Count == 40);
         });

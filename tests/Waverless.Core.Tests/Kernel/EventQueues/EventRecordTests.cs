@@ -76,7 +76,7 @@ public sealed class EventRecordTests
                         read.Errors.Select(error => (error.Attempt, error.TimeMs, error.Class))
                     );
                     Assert.Equal(
-                        record.Trace.State is not null ? 3
+                        record.Trace.State is not null ? 4
                             : record is { Flags: 0, Errors: [] } ? 1
                             : 2,
                         bytes[0]

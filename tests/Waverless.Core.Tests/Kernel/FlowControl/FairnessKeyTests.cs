@@ -53,20 +53,6 @@ public sealed class FairnessKeyTests
     }
 
     [Fact]
-    public void The_first_trace_state_entry_contains_only_the_partition_key()
-    {
-        var flow = new WorkContext { FairnessKey = "acme", Priority = 64 };
-        var record = new EventRecord
-        {
-            Kind = EventKind.Message,
-            PartitionKey = "p",
-            Context = flow,
-        };
-
-        Assert.Equal("wvk=p,wvf=acme;40,"u8, record.ToBytes().AsSpan(^18));
-    }
-
-    [Fact]
     public void A_call_on_another_node_inherits_from_the_event()
     {
         var (sim, seen) = (new ClusterSim(), default(WorkContext));

@@ -15,10 +15,7 @@ public sealed class WorkPlacementTests
     [Theory]
     [InlineData("a", null)]
     [InlineData("ü, =%41", "wvl=other,vendor=1")]
-    public void An_event_keeps_its_key_in_a_version_that_earlier_releases_read(
-        string key,
-        string? state
-    )
+    public void An_event_keeps_its_key_apart_from_its_trace_state(string key, string? state)
     {
         var record = Plain with
         {
@@ -31,13 +28,10 @@ public sealed class WorkPlacementTests
 
         var read = EventRecord.Decode(bytes)!;
 
-        Assert.Equal(3, bytes[0]);
         Assert.Equal(
             (key, state, EventFlags.Query),
             (read.PartitionKey, read.Trace.State, read.Flags)
         );
-        bytes[3] = 0;
-        Assert.Null(EventRecord.Decode(bytes)!.PartitionKey);
     }
 
     [Fact]

@@ -67,6 +67,11 @@ public sealed class EventVersionTests
         foreach (var line in lines.Select(line => line.Split(' ')))
         {
             var expected = Records[line[0]];
+            if (!isCurrent && expected.Timing is DebounceTiming timing)
+            {
+                expected = expected with { Timing = timing with { IsUntagged = true } };
+            }
+
             var read = EventRecord.Decode(Convert.FromHexString(line[1]))!;
 
             Assert.Equal(

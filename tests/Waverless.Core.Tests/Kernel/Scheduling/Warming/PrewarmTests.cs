@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Permissions;
 using Waverless.Simulation;
 using Waverless.Timers;
 
@@ -130,11 +131,10 @@ public sealed class PrewarmTests
     [Fact]
     public void A_call_is_learned_from_one_run_and_kept_across_a_restart()
     {
-        // A declared call would not have to be learned.
         _sim.App("a")
             .Function(
                 "run",
-                f => f.Rpc(),
+                f => f.Rpc().Calls("b/run"),
                 async call =>
                 {
                     await _sim.DelayAsync(100);

@@ -29,8 +29,6 @@ internal static class EarlierEventVersions
 
     private static ReadOnlySpan<byte> NameBeforeFlow => "wvk="u8;
 
-    private static ReadOnlySpan<byte> FlowName => ",wvf="u8;
-
     public static bool TryRead(
         ReadOnlySpan<byte> rest,
         bool hasState,
