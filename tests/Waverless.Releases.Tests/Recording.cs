@@ -1,4 +1,3 @@
-using Waverless.Maintenance;
 using Waverless.ReleaseNode.Recording;
 
 namespace Waverless.Releases;
@@ -50,7 +49,7 @@ internal sealed class Recording(string name)
     }
 
     /// <summary>Starts today's host, ten minutes after the recording.</summary>
-    public async Task<RecordedHost> ContinueAsync(Store store, params string[] settings)
+    public Task<RecordedHost> ContinueAsync(Store store, params string[] settings)
     {
         if (Release == "6924a7f")
         {
@@ -58,21 +57,12 @@ internal sealed class Recording(string name)
             NodeLog.Expect(LogId.LastWriteMissing);
         }
 
-        // A host recognizes a restored dump of its own tables, and pauses the triggers.
-        var isRestored = StoreKind == "postgres";
-        NodeLog.Expect(isRestored ? [LogId.DatabaseRestored] : []);
-        var host = await RecordedHost.StartAsync(
+        return RecordedHost.StartAsync(
             Program,
             store,
             "read",
             Clock.At(10),
             ["Logging:Console:LogLevel:Default=None", .. settings]
         );
-        if (isRestored)
-        {
-            await host.Get<ITriggerSwitch>().ResumeAsync();
-        }
-
-        return host;
     }
 }

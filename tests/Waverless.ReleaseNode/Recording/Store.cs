@@ -150,6 +150,7 @@ internal sealed partial class Store : IDisposable
             // The server's user cannot read this store's folder.
             var copy = Path.Combine(_postgres.Folder, "database.sql");
             File.Move(Dump, copy);
+            File.AppendAllText(copy, HasContext ? "" : MoveOrigin(_schema ?? "public"));
             _postgres.Restore(copy, "postgres");
         }
         else if (_maria is not null)
@@ -167,6 +168,18 @@ internal sealed partial class Store : IDisposable
 
     [GeneratedRegex(@"^CREATE SCHEMA (\w+);")]
     private static partial Regex Schema();
+
+    /// <summary>
+    /// Returns the statement that makes the restored tables the original ones, as in an upgrade. A host
+    /// would empty the change log of a copy, and pause its triggers.
+    /// </summary>
+    private static string MoveOrigin(string schema) =>
+        $"""
+            UPDATE {schema}.wv_record
+            SET value = convert_to(regexp_replace(convert_from(value, 'UTF8'), '^[^ ]+ [^ ]+ [^ ]+',
+                concat_ws(' ', 0, d.oid, '{schema}.wv_cluster'::regclass::oid)), 'UTF8')
+            FROM pg_database d WHERE d.datname = current_database() AND partition = 0 AND key = 'origin';
+            """;
 
     private void AddContext<TDb>(IWaverlessBuilder waverless)
         where TDb : ShopDb
