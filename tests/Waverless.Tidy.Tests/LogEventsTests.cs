@@ -13,7 +13,7 @@ public sealed partial class LogEventsTests
         (1000, 1099, "Deployments"),
         (1100, 1199, "Events and dead letters"),
         (1200, 1299, "Lines of functions"),
-        (1300, 1399, "Compatibility"),
+        (1300, 1399, "Updates"),
         (1400, 1499, "Failures of functions"),
         (1500, 1519, "Node, repartitioning and imports"),
         (1520, 1599, "Catalog and placement in a cluster"),

@@ -136,10 +136,10 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
         _problems = [.. _problems, .. found];
         Report(found);
 
-        // A host without endpoints also runs the requests and backups that other hosts receive.
+        // A host without endpoints also runs the backups that other hosts receive.
         static bool NeedsFeature(IConfigurationSection key) =>
             ValuesOf(key).Any()
-            && key.Key.ToUpperInvariant() is not ("STRICTBINDING" or "BACKUPFOLDER");
+            && !key.Key.Equals("BackupFolder", StringComparison.OrdinalIgnoreCase);
     }
 
     /// <summary>Returns the problems of the start and the names that match nothing, worst first.</summary>
