@@ -125,8 +125,4 @@ internal sealed class SettingShape
 /// <summary>Declares a section that another package reads. That package registers it as a service.</summary>
 /// <param name="Name">Key of the section below <c>Waverless</c>.</param>
 /// <param name="CreateShape">Returns the form of the section.</param>
-internal sealed record PackageSection(string Name, Func<SettingShape> CreateShape)
-{
-    /// <summary>Logs an unknown key and a hint. Null if the package has no event of its own.</summary>
-    public Action<ILoggerFactory, string, string>? LogUnknown { get; init; }
-}
+internal sealed record PackageSection(string Name, Func<SettingShape> CreateShape);

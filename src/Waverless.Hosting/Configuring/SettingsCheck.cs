@@ -281,14 +281,7 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
             var hint = meant is null
                 ? $"The settings are {string.Join(", ", known.Keys)}."
                 : $"Did you mean '{meant}'?";
-            var log = services
-                .GetServices<PackageSection>()
-                .FirstOrDefault(one => root.Members![one.Name] == parent)
-                ?.LogUnknown;
-            return new($"{found} {hint}")
-            {
-                OwnEvent = log is null ? null : loggers => log(loggers, key.Path, hint),
-            };
+            return new($"{found} {hint}");
         }
 
         if (Suggestion.For(key.Key, known.Keys) is { } similar)
