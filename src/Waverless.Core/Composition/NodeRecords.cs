@@ -24,7 +24,7 @@ internal static class NodeRecords
         var (plugins, parts) = (node.Catalog.Plugins, node.Parts);
         plugins.Add([
             .. KernelKinds.Create(plugins),
-            .. TimerKinds.Create(new()),
+            .. TimerKinds.Create(),
             .. WorkflowKinds.Create(events.Starts),
             new DebounceTransfer(parts.Engine, parts.Loggers.CreateLogger(LogCategory)),
             new JobKind(),

@@ -49,7 +49,7 @@ internal sealed class JoinedTimers(Func<string> app, INodeSource node, IWorkOutb
     ) =>
         Joins(out var run, isSend: false)
             ? ChangeAsync(run, new KvBatch().SetTimer(timer), partition)
-            : Timers.SetAsync(timer, partition, ct).EnsureCommittedAsync();
+            : Timers.SetAsync(timer, partition, ct).EnsureCommittedAsync(CancellationToken.None);
 
     public ValueTask<CommitResult> DeleteAsync(
         string name,
@@ -58,7 +58,7 @@ internal sealed class JoinedTimers(Func<string> app, INodeSource node, IWorkOutb
     ) =>
         Joins(out var run, isSend: false)
             ? ChangeAsync(run, new KvBatch().DeleteTimer(name), partition)
-            : Timers.DeleteAsync(name, partition, ct).EnsureCommittedAsync();
+            : Timers.DeleteAsync(name, partition, ct).EnsureCommittedAsync(CancellationToken.None);
 
     public ValueTask<CommitResult> FireNowAsync(
         string name,
@@ -67,7 +67,9 @@ internal sealed class JoinedTimers(Func<string> app, INodeSource node, IWorkOutb
     )
     {
         RefuseIfJoined("fire a timer");
-        return Timers.FireNowAsync(name, partition, ct).EnsureCommittedAsync();
+        return Timers
+            .FireNowAsync(name, partition, ct)
+            .EnsureCommittedAsync(CancellationToken.None);
     }
 
     public ValueTask<TimerJob?> GetLastJobAsync(

@@ -211,7 +211,7 @@ internal sealed partial class AppKvStore(
 
         // The node checks the results of its own writes to the metadata.
         return batch.IsSingle && app != PartitionId.MetadataApp
-            ? write.EnsureCommittedAsync()
+            ? write.EnsureCommittedAsync(CancellationToken.None)
             : write;
     }
 

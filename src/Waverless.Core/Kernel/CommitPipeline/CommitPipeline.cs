@@ -548,7 +548,7 @@ internal sealed class CommitPipeline(
         return refusal ?? delayedLimit.Check(snapshot, app, partition, message, origin.IsRoot);
     }
 
-    private CommitResult? AddRecords(
+    private static CommitResult? AddRecords(
         CatalogSnapshot snapshot,
         string app,
         Commit commit,

@@ -14,6 +14,8 @@ internal sealed partial class AppKvStore : Entities.Storing.IIndexingStore
     public async ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default)
     {
         CallerContext.Leave();
-        return await new KeyEdit(this, key, ct).EraseAsync().EnsureCommittedAsync();
+        return await new KeyEdit(this, key, ct)
+            .EraseAsync()
+            .EnsureCommittedAsync(CancellationToken.None);
     }
 }

@@ -8,16 +8,16 @@ namespace Waverless.Timers;
 /// <summary>Declares the records of timers.</summary>
 internal static class TimerKinds
 {
-    public static IPlugin[] Create(TimerPlacement timers) =>
+    public static IPlugin[] Create() =>
         [
-            new TimerKind(timers),
+            new TimerKind(),
             new AlarmKind(),
             new EndedKind(),
             new StartedKind(),
             new UnownedKind(new(TimerKeys.Suspended)),
             new UnownedKind(new(TimerKeys.Sent)),
             new UnownedKind(new(ClockSkewRecord.Key)),
-            timers,
+            new TimerPlacement(),
             new TimerLeftovers(),
         ];
 
@@ -33,7 +33,7 @@ internal static class TimerKinds
             ? owner.Is(TimerKeys.ScopeOf(key), timer?.Context)
         : new(false, key.ToArray());
 
-    private sealed class TimerKind(TimerPlacement timers)
+    private sealed class TimerKind()
         : RecordKind(new(TimerKeys.All.ToArray()), RecordExport.Unordered, "A timer"),
             IMovableKind
     {
@@ -77,7 +77,7 @@ internal static class TimerKinds
             RecordPlacement placement,
             KvKey key,
             KvEntry? entry
-        ) => timers.PlaceAsync(placement, key, entry);
+        ) => TimerPlacement.PlaceAsync(placement, key, entry);
 
         public ValueTask<string?> FindUnreadableAsync(LayoutStore store, int partition) =>
             store

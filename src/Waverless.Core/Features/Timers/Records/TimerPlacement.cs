@@ -67,7 +67,7 @@ internal sealed class TimerPlacement : IEventMover
         }
     }
 
-    public async ValueTask<IEnumerable<Relocation>> PlaceAsync(
+    public static async ValueTask<IEnumerable<Relocation>> PlaceAsync(
         RecordPlacement placement,
         KvKey key,
         KvEntry? entry

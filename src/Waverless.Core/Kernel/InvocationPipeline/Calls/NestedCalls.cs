@@ -166,7 +166,7 @@ internal sealed class NestedCalls(
             : hold.GateFor(caller.Hops > 0);
     }
 
-    private CallKey KeyOf(
+    private static CallKey KeyOf(
         in Caller caller,
         DeployedFunction function,
         in Payload payload,
