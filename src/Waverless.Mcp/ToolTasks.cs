@@ -191,7 +191,7 @@ internal sealed class ToolTasks(
         }
     }
 
-    private TaskState StateOf(FunctionTool tool, Job job)
+    private static TaskState StateOf(FunctionTool tool, Job job)
     {
         var retry = tool.Function.Manifest.Retry;
         var isFailing =

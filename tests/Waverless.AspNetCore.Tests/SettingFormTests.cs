@@ -86,6 +86,8 @@ public sealed class SettingFormTests : IDisposable
     [InlineData("Apps:0=apps", "passes to AddWaverless")]
     [InlineData("Greeting=sesame", "'Waverless:Greeting' does not exist")]
     [InlineData("Http:StrictBinding=true", "'Waverless:Http:StrictBinding' does not exist")]
+    [InlineData("Defaults=1.3", ":Defaults' does not exist")]
+    [InlineData("Compatibility:StrictJobs=false", ":Compatibility' does not exist")]
     public async Task A_doubtful_setting_stops_the_host(string settings, string expected)
     {
         using var host = Build(settings);

@@ -40,7 +40,7 @@ internal sealed partial class NodeFormats(
                 logged = node;
             }
 
-            await Tasks.DelayAsync(PollDelay).WaitAsync(ct);
+            await Tasks.DelayAsync(PollDelay).OrCancelledAsync(ct);
         }
     }
 

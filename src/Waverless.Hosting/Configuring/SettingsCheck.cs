@@ -262,7 +262,7 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
                 $"{one.Path}:".StartsWith($"{key.Path}:", StringComparison.OrdinalIgnoreCase)
             );
 
-    private SettingProblem DescribeUnknown(
+    private static SettingProblem DescribeUnknown(
         IConfigurationSection key,
         SettingShape parent,
         SettingShape root

@@ -116,7 +116,7 @@ internal sealed class ScriptPackager(
     public async Task<StoredScript?> FindAsync(string app, string? version, CancellationToken ct) =>
         ToScript(await FindPackageAsync(app, version, ct));
 
-    private StoredScript? ToScript(AppPackage? package)
+    private static StoredScript? ToScript(AppPackage? package)
     {
         if (package is null || ScriptFiles.EntryOf(package.Files.ContainsKey) is null)
         {

@@ -87,7 +87,7 @@ internal sealed class WorkflowProblems(
             : new Finding(name, FindingStatus.Unavailable, "Not all workflows have been read yet.");
     }
 
-    private List<Alert> AlertsOf(StateCounts counts) =>
+    private static List<Alert> AlertsOf(StateCounts counts) =>
         [
             .. Largest(counts.Of(Stuck).Select(one => (one.Function, one.All)))
                 .Select(one => AlertOf(one, Stuck, "workflows_stuck", "are stuck")),
