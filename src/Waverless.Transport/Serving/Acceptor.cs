@@ -79,7 +79,10 @@ internal sealed class Acceptor(
         catch (WireException e) when (e.Code != TransportErrorCode.ConnectionLost)
         {
             node.Metrics.ReceiveRejected(e.Code);
-            var level = node.IsStopped ? LogLevel.Debug : LogLevel.Warning;
+
+            // A channel can arrive after its link has ended, for example because the other node stops.
+            var isRoutine = node.IsStopped || e.Code == TransportErrorCode.Unreachable;
+            var level = isRoutine ? LogLevel.Debug : LogLevel.Warning;
             var remote = $"node {channel.Peer}";
             Log.Refused(node.Logger, level, remote, e.Message);
             await RejectAsync(channel, e, patience.Token);

@@ -223,7 +223,7 @@ public sealed class QueryParametersTests(SharedNodes nodes) : IClassFixture<Shar
         );
         using var request = new HttpRequestMessage(
             new HttpMethod(method),
-            "/shop/own?id=7&size=Large"
+            "/shop/own?id=7&size=large"
         )
         {
             Content = body is null ? null : new StringContent(body),
