@@ -6,6 +6,7 @@ using Waverless.Hosting.Support;
 using Waverless.Hosting.Threads;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Runtime;
 
 namespace Waverless.Hosting;
 
@@ -19,6 +20,25 @@ public sealed class LifecycleTests
         Assert.Equal("done", await node.CallAsync("a/f"));
         await node.Host.StartAsync();
         Assert.Equal("v", await node.Store("a").GetTextAsync("k"));
+    }
+
+    [Fact]
+    public async Task Stopping_the_application_cancels_a_start_that_the_first_use_began()
+    {
+        using var folder = new TempFolder();
+        Directory.CreateDirectory(folder["apps/held"]);
+        File.WriteAllText(folder["apps/held/app.yaml"], HeldRuntime.Manifest);
+        File.WriteAllText(folder["apps/held/app.jar"], "held");
+        var runtime = new EndlessLoad();
+        await using var node = new TestNode(w =>
+            w.UseMemory().AddApps(folder["apps"]).Services.AddSingleton<IFunctionRuntime>(runtime)
+        );
+        var reading = node.Store("held").GetTextAsync("k").AsTask();
+        await runtime.Began.Task;
+
+        node.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading);
     }
 
     [Theory]
@@ -224,5 +244,21 @@ public sealed class LifecycleTests
         }
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    private sealed class EndlessLoad : IFunctionRuntime
+    {
+        public TaskCompletionSource Began { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public string Name => "endless";
+
+        public bool Recognizes(AppPackage package) => package.Artifact == ArtifactKind.Jar;
+
+        public async ValueTask<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct)
+        {
+            Began.TrySetResult();
+            return await new TaskCompletionSource<ILoadedApp>().Task.WaitAsync(ct);
+        }
     }
 }

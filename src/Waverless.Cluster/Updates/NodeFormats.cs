@@ -29,6 +29,7 @@ internal sealed partial class NodeFormats(
 
     /// <summary>Waits until no running member has an outdated number.</summary>
     /// <remarks>A member that was updated has its old number until it has registered again.</remarks>
+    /// <exception cref="OperationCanceledException">The start was cancelled, or the node stops.</exception>
     public async Task AwaitUpdatesAsync(CancellationToken ct)
     {
         NodeId? logged = null;
@@ -41,6 +42,10 @@ internal sealed partial class NodeFormats(
             }
 
             await Tasks.DelayAsync(PollDelay).OrCancelledAsync(ct);
+            if (Tasks.IsStopping)
+            {
+                throw new OperationCanceledException("The node was stopped during its start.");
+            }
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Cluster;
@@ -21,7 +22,8 @@ internal sealed class NodeStart(
     IOptions<WaverlessOptions> options,
     SettingsCheck settings,
     TimeProvider time,
-    ILogger<NodeLifetime> logger
+    ILogger<NodeLifetime> logger,
+    IHostApplicationLifetime? lifetime = null
 )
 {
     private readonly Lock _lock = new();
@@ -41,8 +43,18 @@ internal sealed class NodeStart(
         {
             // Open the node on the thread pool, so that the startup code does not run under _lock or
             // on the thread of a caller that only reads a key.
-            return _opening ??= Task.Run(() => OpenOnceAsync(ct), CancellationToken.None);
+            return _opening ??= Task.Run(() => OpenUntilStoppingAsync(ct), CancellationToken.None);
         }
+    }
+
+    // A start can wait for other nodes without a limit, and an early use of the node passes no token.
+    private async Task OpenUntilStoppingAsync(CancellationToken ct)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(
+            ct,
+            lifetime?.ApplicationStopping ?? default
+        );
+        await OpenOnceAsync(either.Token);
     }
 
     private async Task OpenOnceAsync(CancellationToken ct)

@@ -4,15 +4,40 @@ using Waverless.Simulation.Databases;
 
 namespace Waverless.Cluster.Updates;
 
+[ExpectsLog(LogId.OutdatedNode)]
 public sealed class NodeFormatsTests
 {
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [ExpectsLog(LogId.OutdatedNode)]
     public void A_node_starts_only_when_no_running_member_would_misread_its_records(
         bool hasDatabase
-    )
+    ) =>
+        RunWhileWaiting(
+            hasDatabase,
+            async (sim, starting) =>
+            {
+                // Release 1.4.0 publishes this number.
+                await RegisterAsync(sim, formats: 3);
+                await starting;
+            }
+        );
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Stopping_a_node_that_waits_cancels_its_start(bool hasDatabase) =>
+        RunWhileWaiting(
+            hasDatabase,
+            async (sim, starting) =>
+            {
+                await sim.StopAsync(3);
+                await Assert.ThrowsAnyAsync<OperationCanceledException>(() => starting);
+            }
+        );
+
+    /// <summary>Passes the start of node 3, which waits for node 2, to a test.</summary>
+    private static void RunWhileWaiting(bool hasDatabase, Func<ClusterSim, Task, Task> test)
     {
         var sim = new ClusterSim(1, 3, hasDatabase ? loop => new SimDatabase(loop) : null)
         {
@@ -21,25 +46,19 @@ public sealed class NodeFormatsTests
         };
         sim.Run(async () =>
         {
-            await RegisterAsync(formats: 2);
+            await RegisterAsync(sim, formats: 2);
             await sim.StopAsync(3);
             var starting = sim.BootAsync(3);
-            await sim.Loop.DelayAsync(60_000);
+            await sim.Loop.DelayAsync(TimeSpan.FromMinutes(1));
             Assert.False(starting.IsCompleted);
-
-            // Release 1.4.0 publishes this number.
-            await RegisterAsync(formats: 3);
-            await starting;
+            await test(sim, starting);
         });
+    }
 
-        Task RegisterAsync(int formats) =>
-            sim.Nodes[1]
-                .On(() =>
-                    sim.Nodes[1]
-                        .Node.Cluster!.Catalog!.Store.RegisterAsync(
-                            new NodeRecord { Node = 2, FormatLevel = formats },
-                            default
-                        )
-                );
+    private static Task RegisterAsync(ClusterSim sim, int formats)
+    {
+        var node = sim.Nodes[1];
+        var record = new NodeRecord { Node = 2, FormatLevel = formats };
+        return node.On(() => node.Node.Cluster!.Catalog!.Store.RegisterAsync(record, default));
     }
 }
