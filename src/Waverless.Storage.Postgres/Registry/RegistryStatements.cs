@@ -94,7 +94,7 @@ internal static class RegistryStatements
         WHERE present ORDER BY node
         """;
 
-    /// <summary>Returns the <see cref="Certificate"/> of a node. Returns no row for an unknown node.</summary>
+    /// <summary>Returns the <see cref="Certificate"/> of a node, or no row for an unknown node.</summary>
     public const string ReadCertificate = $"SELECT {Certificate} FROM wv_node n WHERE node = $1";
 
     /// <summary>

@@ -17,7 +17,7 @@ public sealed class ProcessRequestTests
 
     [Fact]
     [ExpectsLog(LogId.FunctionOutput)]
-    public async Task A_process_reads_the_request_in_sync_and_async_calls_but_is_not_replayed_without_its_headers()
+    public async Task A_process_reads_the_request_in_any_call_but_is_not_replayed_without_its_headers()
     {
         await using var node = await DirectNode.StartAsync();
         await DirectNode.DeployAsync(node.Client, "tested", DirectNode.Package(manifest: Manifest));

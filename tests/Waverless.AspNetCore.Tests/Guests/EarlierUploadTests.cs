@@ -10,7 +10,7 @@ using Waverless.Nodes;
 
 namespace Waverless.AspNetCore.Guests;
 
-/// <summary>A version that an earlier release has stored keeps running without today's declarations.</summary>
+/// <summary>A version that an earlier release has stored still runs without today's declarations.</summary>
 [ExpectsLog(Faults.Functions, LogId.FunctionOutput)]
 public sealed class EarlierUploadTests : IDisposable
 {

@@ -48,7 +48,7 @@ internal sealed class OperatedHost(WebApplication app) : IAsyncDisposable
     public Task<HttpResponseMessage> UndoAsync(string key, CommitResult change) =>
         _client.PostAsync($"undo?key={key}&revision={change.Revision.Number}", null);
 
-    /// <summary>Sets a key without its index entries, as a host without the type can. Null deletes it.</summary>
+    /// <summary>Sets a key without index entries, like a host without the type. Null deletes it.</summary>
     public async Task DamageAsync(string key, string? value)
     {
         var batch = value is null

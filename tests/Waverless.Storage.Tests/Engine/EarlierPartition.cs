@@ -5,7 +5,7 @@ using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage.Engine;
 
-/// <summary>Creates partitions without the <see cref="DefaultLimitsMark"/>, as earlier releases did.</summary>
+/// <summary>Creates partitions without the <see cref="DefaultLimitsMark"/>, like earlier releases.</summary>
 internal static class EarlierPartition
 {
     public static async Task CreateAsync(IPartitionTransfer target, PartitionId partition)

@@ -35,7 +35,7 @@ internal sealed record JobTag(
     public JobDetails? Details { get; init; }
 
     /// <summary>Whether the job is an HTTP request whose parameters are bound as in a minimal API.</summary>
-    /// <remarks>A request has no <see cref="Then"/>, so that line stores the mark. 1.4.0 ignores it.</remarks>
+    /// <remarks>A request has no <see cref="Then"/>, so that line has the mark. 1.4.0 ignores it.</remarks>
     public bool IsStrictRequest { get; init; }
 
     FunctionAddress[] IMessageTag.Followers =>
