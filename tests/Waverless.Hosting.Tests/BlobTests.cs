@@ -1,3 +1,4 @@
+using System.Buffers;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Hosting.Support;
 using Waverless.Invocations;
@@ -169,7 +170,7 @@ public sealed class BlobTests : IDisposable
         Assert.True((await Store(node).SetBlobAsync("b", small, Ct)).IsCommitted);
         Assert.Equal(
             CommitRejection.QuotaExceeded,
-            (await Store(node).SetAsync("k", new byte[200_000], Ct)).Rejection
+            (await Store(node).CommitAsync(new KvBatch().Set("k", new byte[200_000]), Ct)).Rejection
         );
         Assert.True((await Store(node).CommitAsync(new KvBatch().Delete("b"), Ct)).IsCommitted);
         await CleanAsync(node, chunks: 0);
@@ -196,9 +197,10 @@ public sealed class BlobTests : IDisposable
             Assert.Equal(Content(bytes, seed: 1), await ReadAsync(reader));
         }
 
-        // The value itself has the format of versions that know no types and names.
-        var value = await Store(again).GetAsync("b", Ct);
-        Assert.Equal(37, value!.Value.Value.Length);
+        // The stored value is a descriptor without the type and the name.
+        var stored = new ArrayBufferWriter<byte>();
+        await again.Node.Commits.Engine.GetAsync(P, "b", default, stored, Ct);
+        Assert.Equal(37, stored.WrittenCount);
 
         await Store(again).SetBlobAsync("b", new MemoryStream([1]), Ct);
         await CleanAsync(again, chunks: 1);

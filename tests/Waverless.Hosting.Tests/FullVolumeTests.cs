@@ -85,7 +85,7 @@ public sealed class FullVolumeTests
             .Single();
         Directory.Move(Path.GetDirectoryName(mark)!, Path.Combine(volume.Folder, "moved"));
         var count = 0;
-        while ((await node.Store("shop").SetAsync(Key(count), Value(count))).IsCommitted)
+        while (await TryWriteAsync(node.Store("shop"), count))
         {
             count++;
         }
@@ -105,7 +105,7 @@ public sealed class FullVolumeTests
         await using (var node = await StartAsync(volume))
         {
             var store = node.Store("shop");
-            while (count < countMax && (await store.SetAsync(Key(count), Value(count))).IsCommitted)
+            while (count < countMax && await TryWriteAsync(store, count))
             {
                 count++;
             }
@@ -118,6 +118,9 @@ public sealed class FullVolumeTests
         await File.WriteAllBytesAsync(other, new byte[Math.Max(0, free - (14 << 20))]);
         return count;
     }
+
+    private static async Task<bool> TryWriteAsync(IKvStore store, int number) =>
+        (await store.CommitAsync(new KvBatch().Set(Key(number), Value(number)))).IsCommitted;
 
     private static string Key(int number) => $"file_{number:0000}";
 

@@ -5,6 +5,7 @@ using Waverless.Hosting.Support;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Storage;
 
 namespace Waverless.Hosting;
 
@@ -22,7 +23,13 @@ public sealed class HopCostTests
         var meter = new HopMeter();
         await using var node = await TestNode.StartAsync(
             w =>
-                w.Configure(options => options.DataFolder = folder["data"])
+                w.Configure(options =>
+                    {
+                        options.DataFolder = folder["data"];
+
+                        // Bytes are counted per thread, and a hop that waits for the disk leaves its thread.
+                        options.Durability = StorageDurability.Process;
+                    })
                     .AddApps("apps/longchain")
                     .AddFunction(
                         "managed/chain_begin",

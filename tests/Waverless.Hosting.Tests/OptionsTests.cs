@@ -1,7 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Hosting.Support;
 using Waverless.Storage;
@@ -40,38 +39,25 @@ public sealed class OptionsTests
     }
 
     [Theory]
+    [InlineData("Greeting", "'Waverless:Greeting' does not exist", "to another section")]
     [InlineData("AttemptMax", "'Waverless:AttemptMax' does not exist", "'Waverless:AttemptsMax'")]
     [InlineData(
         "DrainTimout",
         "'Waverless:DrainTimout' does not exist",
         "'Waverless:DrainTimeout'"
     )]
-    [ExpectsLog(LogId.SettingMisspelled)]
-    public async Task A_misspelled_setting_logs_a_warning_with_a_suggestion(
+    public async Task An_unknown_setting_stops_the_host_with_a_suggestion(
         string key,
         string found,
         string meant
     )
     {
-        await using var node = await TestNode.StartAsync(
-            w => w.UseMemory(),
-            TestNode.Settings((key, "3"))
+        var failure = await Assert.ThrowsAsync<OptionsValidationException>(() =>
+            TestNode.StartAsync(w => w.UseMemory(), TestNode.Settings((key, "3")))
         );
 
-        var warning = Assert.Single(node.Log.Of(LogLevel.Warning));
-        Assert.Contains(found, warning, StringComparison.Ordinal);
-        Assert.Contains(meant, warning, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Unrelated_host_settings_in_the_Waverless_section_log_no_warning()
-    {
-        await using var node = await TestNode.StartAsync(
-            w => w.UseMemory(),
-            TestNode.Settings(("Greeting", "3"), ("attemptsmax", "3"), ("Http:MapHealth", "true"))
-        );
-
-        Assert.Empty(node.Log.Of(LogLevel.Warning));
+        Assert.Contains(found, failure.Message, StringComparison.Ordinal);
+        Assert.Contains(meant, failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 using Waverless.Hosting.Support;
 using Waverless.Hosting.Threads;
 using Waverless.Invocations;
+using Waverless.Permissions;
 using Waverless.Runtime;
 
 namespace Waverless.Hosting;
@@ -114,7 +115,7 @@ public sealed class OverloadTests
                             var hold = Apps.FunctionAddress.Parse("held/hold");
                             return (await context.CallAsync(hold, default)).Text;
                         },
-                        f => f.Timeout(TimeSpan.FromMinutes(10))
+                        f => f.Calls("held/hold").Timeout(TimeSpan.FromMinutes(10))
                     ),
             builder =>
             {

@@ -6,6 +6,7 @@ using Waverless.Events;
 using Waverless.Hosting.Support;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Permissions;
 using Waverless.Runtime;
 using Waverless.Storage;
 using Waverless.Testing.Contracts.Storage;
@@ -92,7 +93,8 @@ public sealed class StopTests
                         await HoldAsync();
                         var callee = FunctionAddress.Parse("b/callee");
                         return (await context.CallAsync(callee, default)).Text;
-                    }
+                    },
+                    f => f.Calls("b/callee")
                 )
         );
         var call = node.CallAsync("a/caller");

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Permissions;
 using Waverless.Runtime;
 
 namespace Waverless.Testing;
@@ -67,7 +68,8 @@ public sealed class ComponentTests
             waverless.AddFunction(
                 "test/call",
                 async (FunctionContext context) =>
-                    (await context.CallAsync("app/web", Payload.FromText("in_call"))).Text
+                    (await context.CallAsync("app/web", Payload.FromText("in_call"))).Text,
+                f => f.Calls("app/web")
             )
         );
         var manifest = $$"""

@@ -20,7 +20,7 @@ public sealed class PartitionedWorkTests
     [InlineData("""{"tenant":""}""", "is empty")]
     [InlineData("""{"tenant":"a","Tenant":"b"}""", "more than once")]
     [InlineData("""{"tenant":{}}""", "is not valid")]
-    [ExpectsLog(LogId.WorkflowFailed)]
+    [ExpectsLog(LogId.WorkflowFailed, LogId.EventFailed, LogId.DeadLetter)]
     public async Task Work_with_an_invalid_key_is_rejected_and_inherits_none(
         string json,
         string error
@@ -45,14 +45,20 @@ public sealed class PartitionedWorkTests
         static KvBatch OfA() => new KvBatch().Set("k_a", "1"u8);
 
         var id = await flows.StartAsync("shop/flow", 0, new WorkflowOptions { PartitionKey = "a" });
-        await host.RunUntilIdleAsync();
+        await Assert.ThrowsAsync<FailedEventsException>(() => host.RunUntilIdleAsync());
 
         Assert.Contains(error, (await flows.FindAsync("shop/flow", id))!.Error);
-        Assert.Contains(error, (await store.CommitAsync(OfA().Enqueue("f", payload))).Reason);
         Assert.Contains(
             error,
             (await store.CommitAsync(OfA().SetTimer(Later(host).WithText(json)))).Reason
         );
+
+        // In a batch of host code, only the message is rejected, as a dead letter.
+        await store.CommitAsync(OfA().Enqueue("f", payload)).EnsureCommittedAsync();
+        var failure = await Assert.ThrowsAsync<FailedEventsException>(() =>
+            host.RunUntilIdleAsync()
+        );
+        Assert.Contains(error, Assert.Single(failure.DeadLetters).LastError?.Text);
     }
 
     [Theory]
@@ -128,13 +134,13 @@ public sealed class PartitionedWorkTests
                     flow.ContinueAsNew(new TenantDesk(desk.Id == 0 ? "a" : "b", 1));
                     return Task.CompletedTask;
                 },
-                f => f.PartitionBy("tenant")
+                f => f.PartitionBy("tenant").FailsOn<ArgumentException>()
             )
         );
         var flows = host.Services.GetRequiredService<IWorkflows>();
 
         var id = await flows.StartAsync("shop/flow", new TenantDesk("a", 0));
-        await host.RunUntilIdleAsync();
+        await Assert.ThrowsAsync<FailedEventsException>(() => host.RunUntilIdleAsync());
 
         var workflow = (await flows.FindAsync("shop/flow", id))!;
         Assert.Equal(1, workflow.Continuations);

@@ -36,7 +36,7 @@ public sealed class BrokerTests(RabbitServer server) : IClassFixture<RabbitServe
                     server.Address,
                     rabbit =>
                         rabbit
-                            .PublishHeaders("count")
+                            .PublishHeaders("count", "ordering-key")
                             .Consume(_queue, "shop/take")
                             .Publish("shop/out", "", "nowhere")
                 )

@@ -211,8 +211,10 @@ public sealed class UnreadableStateTests : IDisposable
             (await node.Node.Commits.Engine.CommitAsync(new("a", 0), commit, Ct)).IsCommitted
         );
 
-        var result = await node.Store("a").EraseAsync("secret", Ct);
-        Assert.Contains("An event of 'f' is damaged", result.Reason, StringComparison.Ordinal);
+        var failure = await Assert.ThrowsAsync<KvWriteException>(() =>
+            node.Store("a").EraseAsync("secret", Ct).AsTask()
+        );
+        Assert.Contains("An event of 'f' is damaged", failure.Message, StringComparison.Ordinal);
 
         var letters = node.Node.DeadLetters;
         var letter = Assert.Single((await letters.ListAsync(new(), Ct)).Letters);
@@ -220,7 +222,7 @@ public sealed class UnreadableStateTests : IDisposable
             letters.ReplayAsync(letter.Id, Ct).AsTask()
         );
         Assert.All(
-            [result.Reason, refusal.Message, letter.LastError?.Text],
+            [failure.Message, refusal.Message, letter.LastError?.Text],
             text => Assert.Contains($"drop {letter.Id}'", text, StringComparison.Ordinal)
         );
         Assert.Equal(0, await letters.ReplayAllAsync(new(), Ct));

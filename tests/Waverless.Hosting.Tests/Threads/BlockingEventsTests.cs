@@ -2,6 +2,7 @@ using System.IO.Pipes;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Hosting.Support;
 using Waverless.Kv;
+using Waverless.Permissions;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Workflows;
@@ -259,7 +260,11 @@ public sealed class BlockingEventsTests
     private Task<TestNode> StartAsync(Func<FunctionContext, Task> work, int threadsMax = 1_024) =>
         TestNode.StartAsync(waverless =>
             waverless
-                .AddFunction("app/work", work, f => f.OnMessage().Timeout(NoTimeout))
+                .AddFunction(
+                    "app/work",
+                    work,
+                    f => f.OnMessage().Calls("other/*").Timeout(NoTimeout)
+                )
                 .AddWorkflow(
                     "app/flow",
                     (WorkflowContext flow, string input) => flow.Step("block", BlockAsync)

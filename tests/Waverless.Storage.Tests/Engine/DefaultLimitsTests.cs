@@ -97,6 +97,9 @@ public sealed class DefaultLimitsTests : IAsyncDisposable
 
         var commit = new Commit();
         commit.Put("second"u8, "2"u8);
+
+        // A node stamps every commit. A restore keeps that time, and 0 would mark a new partition.
+        commit.Stamp(default, storeTimeMs: 1_000, catalogVersion: 0);
         await CommitAsync(engine, commit);
     }
 

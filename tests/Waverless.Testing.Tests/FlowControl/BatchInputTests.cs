@@ -51,10 +51,12 @@ public sealed class BatchInputTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_function_that_reads_no_input_is_called_once(bool hasMiddleware)
+    public async Task A_function_that_takes_the_list_and_reads_no_input_is_called_once(
+        bool hasMiddleware
+    )
     {
         await RunAsync(
-            (FunctionContext _) => _seen.Add("run"),
+            (IReadOnlyList<FunctionEvent> _) => _seen.Add("run"),
             new KvBatch().Set("k_1", "a"u8).Set("k_2", "b"u8),
             hasMiddleware
         );
@@ -81,7 +83,7 @@ public sealed class BatchInputTests
     public async Task In_a_loop_the_context_describes_the_current_event()
     {
         await RunAsync(
-            async (FunctionContext context) =>
+            async (FunctionContext context, IReadOnlyList<FunctionEvent> _) =>
             {
                 var first = context.Key;
                 await context.ForEachAsync(async item =>

@@ -9,6 +9,7 @@ using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Permissions;
 using Waverless.Runtime;
 using Waverless.Timers;
 using Waverless.Workflows;
@@ -96,7 +97,13 @@ public sealed class InheritanceTests
                     await context.SetTextAsync("k_3", "x");
                     await context.CallAsync("b/see", Payload.From("scoped"u8.ToArray()));
                 },
-                f => f.OnMessage().Commit(mode).Writes("k_{}").Sends("a/see").Sends("b/see")
+                f =>
+                    f.OnMessage()
+                        .Commit(mode)
+                        .Writes("k_{}")
+                        .Sends("a/see")
+                        .Sends("b/see")
+                        .Calls("b/see")
             )
         );
 
@@ -247,7 +254,7 @@ public sealed class InheritanceTests
                 "a/start",
                 (IJobs jobs) =>
                 {
-                    loop = SendLaterAsync(jobs);
+                    loop = SendLaterAsync(jobs.OutsideTransaction());
                 },
                 f => f.OnMessage()
             )
@@ -276,7 +283,8 @@ public sealed class InheritanceTests
                 .AddSmallQuota()
                 .AddFunction(
                     "a/start",
-                    async (IJobs jobs) => await jobs.EnqueueTextAsync("quota/note", "secret"),
+                    async (IJobs jobs) =>
+                        await jobs.OutsideTransaction().EnqueueTextAsync("quota/note", "secret"),
                     f => f.OnMessage()
                 )
         );
@@ -285,7 +293,8 @@ public sealed class InheritanceTests
         await host.Store("a").EnqueueTextAsync("start", "");
         await host.RunUntilIdleAsync();
 
-        var refused = await host.Store("quota").EnqueueTextAsync("note", "secret");
+        var refused = await host.Store("quota")
+            .CommitAsync(new KvBatch().Enqueue("note", "secret"u8));
 
         Assert.Contains(
             "'***' has 2 events for 'quota/note', and its quota is 1.",

@@ -217,6 +217,7 @@ public sealed class LifecycleTests
     [InlineData("a/order")]
     [InlineData("a/pay")]
     [InlineData("a/child")]
+    [ExpectsLog(LogId.StepsRefused)]
     public async Task Cancelled_work_is_compensated_after_an_injected_crash(string payer)
     {
         var refunds = 0;

@@ -96,7 +96,7 @@ public sealed class RetryLaterTests
         await using var host = await WaverlessTestHost.StartAsync(w =>
             w.AddFunction(
                 "app/run",
-                async (FunctionContext context) =>
+                async (FunctionContext context, IReadOnlyList<FunctionEvent> events) =>
                 {
                     if (isForEach)
                     {
@@ -108,7 +108,7 @@ public sealed class RetryLaterTests
                     }
                     else
                     {
-                        context.Events.ToList().ForEach(Handle);
+                        events.ToList().ForEach(Handle);
                     }
                 },
                 f => f.OnMessage().Batch(batch, TimeSpan.FromSeconds(1)).Retry(attempts: 1)

@@ -131,11 +131,15 @@ public sealed class DomainModelTests
     }
 
     [Fact]
-    public async Task An_undeclared_subtype_reaches_a_parameter_of_its_own_type()
+    public async Task An_undeclared_subtype_is_refused_also_for_a_parameter_of_its_own_type()
     {
         await using var host = await StartAsync<Pallet>();
 
-        Assert.Equal(new(3, 2), await host.Invoke<Pallet>("a/echo", new Pallet(3, 2)));
+        var refusal = await Assert.ThrowsAsync<NotSupportedException>(async () =>
+            await host.Invoke<Pallet>("a/echo", new Pallet(3, 2))
+        );
+
+        Assert.Contains("[JsonDerivedType(typeof(Pallet)", refusal.Message);
     }
 
     [Fact]

@@ -46,6 +46,7 @@ public sealed class LossTests
         ["hash in a get-only list"] = Set(new Journal { Users = { new("a") } }),
         ["hash after an omission"] = Set(((Status)new Cancelled(), new Hashed("a"))),
         ["opaque struct"] = Set(new Box<OpaqueId?>(new(1))),
+        ["opaque struct from the constructor"] = Set(new Keyed(4)),
         ["big integer"] = Set(new Box<BigInteger>(5)),
         ["builder"] = Set(new Box<StringBuilder>(new("a"))),
         ["member of a collection"] = Set(new Page { Total = 3 }),
@@ -94,16 +95,6 @@ public sealed class LossTests
         var ended = await workflows.WaitAsync("a/flow", await workflows.StartAsync("a/flow", 0));
 
         Assert.True(ended!.Result!.Value.ReadJson<bool>());
-    }
-
-    [Fact]
-    public async Task An_opaque_struct_that_the_constructor_derives_keeps_its_value()
-    {
-        await using var host = await WaverlessTestHost.StartAsync(_ => { });
-
-        await host.Store("a").SetJsonAsync("key", new Keyed(4));
-
-        Assert.Equal(new(4), await host.Store("a").GetJsonAsync<Keyed>("key"));
     }
 
     private static Func<IKvStore, Task> Set<T>(T value) =>

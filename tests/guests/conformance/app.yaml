@@ -10,11 +10,11 @@ fns:
   refused: {kvs: {"k_{}": [get, set, delete]}}
   ignore_write: {kvs: {"k_{}": [get, set, delete]}}
   ignore_read: {kvs: {"k_{}": [get, set, delete]}}
-  conflict: {kvs: {"k_{}": [get, set, delete]}}
+  conflict: {calls: [net/disturb], kvs: {"k_{}": [get, set, delete]}}
   mixed: {kvs: {"k_{}": [get, set, delete]}}
   limits: {rpc: , kvs: {"k_{}": [get, set, delete]}, sends: [echo, net/sink, net/flow, keyed/key]}
   give_up: {commit: atomic, rpc: , kvs: {"k_{}": [get, set, delete]}, sends: [echo, net/sink, net/flow, keyed/key]}
-  random: {rpc: , kvs: {"k_{}": [get, set, delete]}, sends: [echo, net/sink, net/flow, keyed/key]}
+  random: {rpc: , calls: ["*/*"], kvs: {"k_{}": [get, set, delete]}, sends: [echo, net/sink, net/flow, keyed/key]}
   bad_pointer: {rpc: , sends: [echo, net/sink, net/flow, keyed/key]}
   messages: {rpc: , sends: [echo, net/sink, net/flow, keyed/key]}
   jobs: {rpc: , sends: [echo, net/sink, net/flow, keyed/key]}
@@ -23,7 +23,7 @@ fns:
   heads: {rpc: }
   fetch: {rpc: }
   probe: {rpc: }
-  calls: {rpc: }
+  calls: {rpc: , calls: [keyed/key, "net/*"]}
   timers: {rpc: }
   ring: {rpc: }
   echo: {rpc: , messages: , http.any: }

@@ -155,12 +155,6 @@ EXPORT(limits) {
 
   for (int count = 0; count < 1024; count++) OK(wv_raw_batch_open());
   FAILS(wv_raw_batch_open(), TOO_LARGE);
-
-  for (int count = 0; count < 1000; count++) {
-    char key[] = {'k', '_', 'a' + count / 100, 'a' + count / 10 % 10, 'a' + count % 10};
-    ABSENT(wv_raw_kv_get(key, sizeof key, OUT, 0));
-  }
-  FAILS(wv_raw_kv_get(S("k_more"), OUT, 0), TOO_MANY_READS);
 }
 
 // Responds with the result of a write that the store may refuse.

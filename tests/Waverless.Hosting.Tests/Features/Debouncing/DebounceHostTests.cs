@@ -145,9 +145,11 @@ public sealed class DebounceHostTests : IDisposable
             )
         );
 
-        var result = await node.Store("acme").EnqueueTextAsync("flow", "x", One);
+        var refusal = await Assert.ThrowsAsync<KvWriteException>(async () =>
+            await node.Store("acme").EnqueueTextAsync("flow", "x", One)
+        );
 
-        Assert.Contains("cannot be debounced", result.Reason, StringComparison.Ordinal);
+        Assert.Contains("cannot be debounced", refusal.Message, StringComparison.Ordinal);
     }
 
     private static long HeldIn(TestNode node) =>

@@ -61,7 +61,16 @@ internal sealed class Desk : IAsyncDisposable
                 .AddFunction(
                     "desk/run",
                     (FunctionContext context) => desk._code(context),
-                    f => f.Writes<Ticket>().Writes<Note>().Reads<Plan>().Commit(commit)
+                    f =>
+                    {
+                        f.Writes<Ticket>().Reads<Plan>().Commit(commit);
+
+                        // With keys of two names, only an atomic function can query by its inherited key.
+                        if (commit == CommitMode.Atomic)
+                        {
+                            f.Writes<Note>();
+                        }
+                    }
                 );
             add?.Invoke(waverless);
         });

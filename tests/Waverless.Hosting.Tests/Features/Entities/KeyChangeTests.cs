@@ -38,13 +38,12 @@ public sealed class KeyChangeTests : IDisposable
     [Fact]
     public async Task Equal_calls_of_two_keys_do_not_share_a_response_after_a_change_of_the_key()
     {
-        string job;
         await using (var before = await StartAsync("tenant"))
         {
             await CallAsync(before, "acme", "old");
             await CallAsync(before, "globex", "old");
             await CallAsync(before, "acme", "single");
-            job = await EnqueueAsync(before, "acme");
+            await EnqueueAsync(before, "acme");
         }
 
         await using var node = await StartAsync("user");
@@ -52,7 +51,8 @@ public sealed class KeyChangeTests : IDisposable
 
         Assert.Contains("for another key", (await CallAsync(node, "ann", "old")).Error);
         Assert.Contains("for another key", (await CallAsync(node, "ann", "single")).Error);
-        Assert.NotEqual(job, await EnqueueAsync(node, "ann"));
+        var refusal = await Assert.ThrowsAsync<KvWriteException>(() => EnqueueAsync(node, "ann"));
+        Assert.Contains("for another key", refusal.Message);
         Assert.Equal("ann", (await CallAsync(node, "ann", "new")).Text);
         Assert.Equal("bob", (await CallAsync(node, "bob", "new")).Text);
 

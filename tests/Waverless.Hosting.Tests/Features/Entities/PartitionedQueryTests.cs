@@ -102,7 +102,7 @@ public sealed class PartitionedQueryTests
         await CompareAsync(desk.Store.Query<Plan>().OrderByDescending(Plan.By.Price), plans);
         Assert.Equal(
             CommitRejection.CrossPartition,
-            (await desk.Store.SaveAsync(new Ticket("a", -1, 0, "x"))).Rejection
+            (await desk.Store.TrySaveAsync(new Ticket("a", -1, 0, "x"))).Rejection
         );
     }
 
@@ -154,7 +154,9 @@ public sealed class PartitionedQueryTests
                 Assert.Equal(0, await query.Where(Ticket.By.Tenant == other).CountAsync());
                 if (++runs == 1)
                 {
-                    await desk.Store.SaveAsync(new Ticket(isOwn ? "a" : other, 3, 3));
+                    await desk
+                        .Store.OutsideTransaction()
+                        .SaveAsync(new Ticket(isOwn ? "a" : other, 3, 3));
                 }
             }
         );

@@ -41,7 +41,7 @@ public sealed class PartitionedStoreTests
                 .Range(0, 30)
                 .Select(id =>
                     Task.Run(async () =>
-                        await desk.Store.SaveAsync(new Ticket(tenants[id % 3], id, 0, "x"))
+                        await desk.Store.TrySaveAsync(new Ticket(tenants[id % 3], id, 0, "x"))
                     )
                 )
         );
@@ -82,7 +82,11 @@ public sealed class PartitionedStoreTests
         Assert.True((await store.EraseAsync(Ticket.KeyOf("a", 2))).IsCommitted);
         Assert.Empty(await desk.CheckAsync());
 
-        await store.SetTextAsync("ticket_a_1", """{"tenant":"a","id":1,"rank":8}""");
+        // Only the engine accepts a write that leaves an index wrong.
+        var damage = new Commit();
+        damage.Put("ticket_a_1"u8, """{"tenant":"a","id":1,"rank":8}"""u8);
+        var partition = new PartitionId("desk", await store.GetPartitionAsync("ticket_a_1"));
+        await desk.Node.Node.Engine.CommitAsync(partition, damage, default);
         Assert.NotEmpty(await desk.CheckAsync());
         Assert.True((await EditAsync("~index/ticket_*_*/.ready", "")).IsCommitted);
         await store.BuildIndexesAsync<Ticket>();

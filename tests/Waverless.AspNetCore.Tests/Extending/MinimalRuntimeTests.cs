@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Time.Testing;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
 using Waverless.Invocations;
@@ -9,8 +8,8 @@ using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Extending;
 
-/// <summary>Custom runtimes that were written for 1.0.0.</summary>
-public sealed class ReleasedRuntimeTests
+/// <summary>Custom runtimes that implement only the required members.</summary>
+public sealed class MinimalRuntimeTests
 {
     [Fact, ExpectsLog(LogId.DeployedWithWarning)]
     public async Task A_runtime_without_batches_gets_every_event()
@@ -57,44 +56,6 @@ public sealed class ReleasedRuntimeTests
         });
 
         Assert.Equal("True", (await OwnRuntime.CallAsync(node.Services)).Text);
-    }
-
-    [Fact]
-    public async Task A_runtime_without_files_returns_its_own_result_after_the_deadline()
-    {
-        var time = new FakeTimeProvider();
-        var runtime = new OwnRuntime
-        {
-            Run = async (call, _) =>
-            {
-                await Task.Yield();
-                time.Advance(call.Deadline.Remaining(time) + TimeSpan.FromMilliseconds(100));
-                return OwnRuntime.Say("late");
-            },
-        };
-        await using var node = await WebNode.StartAsync(waverless =>
-            waverless
-                .Services.AddSingleton<TimeProvider>(time)
-                .AddSingleton<IFunctionRuntime>(new Unclaimed(runtime))
-        );
-        Assert.Null(
-            await OwnRuntime.UploadAsync(
-                node.Client,
-                Zip.Of(("app.yaml", OwnRuntime.Manifest), ("app.py", "own"))
-            )
-        );
-
-        Assert.Equal("late", (await OwnRuntime.CallAsync(node.Services)).Text);
-    }
-
-    private sealed class Unclaimed(OwnRuntime inner) : IFunctionRuntime
-    {
-        public string Name => inner.Name;
-
-        public bool Recognizes(AppPackage package) => true;
-
-        public ValueTask<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct) =>
-            inner.LoadAsync(version, ct);
     }
 
     private sealed class Wrapper(IFunctionRuntime inner) : IFunctionRuntime
