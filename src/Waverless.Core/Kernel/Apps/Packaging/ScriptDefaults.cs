@@ -35,20 +35,6 @@ internal static class ScriptDefaults
         return package with { Files = pinned.Files, ContentHash = pinned.ContentHash };
     }
 
-    /// <summary>Changes stored files to those whose deployment gives the same rules.</summary>
-    public static void ToSource(Dictionary<string, ReadOnlyMemory<byte>> files)
-    {
-        if (IsTyped(files))
-        {
-            files.Remove(File);
-        }
-        else if (IsJavaScript(files))
-        {
-            // An edit of the source must not change the types of its values.
-            files.TryAdd(File, Encoding.UTF8.GetBytes(Untyped));
-        }
-    }
-
     public static bool IsTyped(IReadOnlyDictionary<string, ReadOnlyMemory<byte>> files) =>
         Of(files) == Typed && IsJavaScript(files);
 

@@ -36,11 +36,6 @@ internal sealed class ContextRule
     /// <summary>Whether the service scope of a sender contributes to the context.</summary>
     public bool ReadsScopes => Hooks.Length > 0 || Carried is not null;
 
-    public bool HasCallers => Array.Exists(Sources, static one => one.Tag == BaggageTag.Caller);
-
-    /// <summary>Whether work belongs to the user whose request has led to the work.</summary>
-    public bool HasOwners => Array.Exists(Sources, static one => one.Tag == BaggageTag.Owner);
-
     public static InvalidOperationException DisposedScope(ObjectDisposedException failure) =>
         new(
             "The work was not started, because the service scope of its sender is disposed. "
