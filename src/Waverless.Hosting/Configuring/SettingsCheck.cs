@@ -303,7 +303,10 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
             .FirstOrDefault();
 
         return meant is null
-            ? new($"{found} Move the host's own settings to another section.", LogLevel.Information)
+            ? new(
+                $"{found} Delete it, or move it to another section if it is the host's own.",
+                LogLevel.Information
+            )
             : new($"{found} Did you mean '{prefix}{meant}'?");
     }
 
