@@ -17,12 +17,15 @@ public sealed class EntityGenerator : IIncrementalGenerator
     /// <inheritdoc/>
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
-        var read = Project
-            .Of(context)
-            .SelectMany(
-                static (project, ct) =>
-                    project.Find<TypeDeclarationSyntax>(Names.Entity, ct).Select(EntityReader.Read)
-            );
+        var project = Project.Of(context);
+        context.RegisterSourceOutput(
+            project.SelectMany(MisplacedIndexes.Find),
+            static (output, diagnostic) => output.ReportDiagnostic(diagnostic)
+        );
+        var read = project.SelectMany(
+            static (one, ct) =>
+                one.Find<TypeDeclarationSyntax>(Names.Entity, ct).Select(EntityReader.Read)
+        );
         context.RegisterSourceOutput(
             read.Select(static (one, _) => one.Entity),
             static (output, entity) =>

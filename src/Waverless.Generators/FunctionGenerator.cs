@@ -69,6 +69,31 @@ public sealed class FunctionGenerator : IIncrementalGenerator
             project.SelectMany(FindOrphans),
             static (output, finding) => output.ReportDiagnostic(finding.ToDiagnostic())
         );
+        ReportUnused(context, project.Combine(sets.Collect()));
+    }
+
+    private static void ReportUnused(
+        IncrementalGeneratorInitializationContext context,
+        IncrementalValueProvider<(Project, ImmutableArray<FunctionSet>)> all
+    )
+    {
+        var isTest = context.AnalyzerConfigOptionsProvider.Select(
+            static (options, _) => TrimmingGenerator.IsSet(options, "IsTestProject")
+        );
+        context.RegisterSourceOutput(
+            all.Combine(isTest)
+                .SelectMany(
+                    static (input, ct) =>
+                    {
+                        var ((project, sets), isTest) = input;
+                        var unadded = isTest
+                            ? []
+                            : new HostCallReader(project, sets, ct).FindUnadded();
+                        return unadded.Concat(UnusedSettings.Find(project, isTest, ct));
+                    }
+                ),
+            static (output, diagnostic) => output.ReportDiagnostic(diagnostic)
+        );
     }
 
     private static IEnumerable<ClassReadResult> ReadClasses(Project project, CancellationToken ct)

@@ -360,6 +360,33 @@ internal static class Rules
         "'{0}' only describes a job; pass the result to IJobs.EnqueueAsync"
     );
 
+    public static readonly DiagnosticDescriptor IndexWithoutEntity = Error(
+        "WVL065",
+        "An index outside an entity",
+        "[Index] of Waverless has no effect, because '{0}' is not an entity or the base class of one; add "
+            + "'using Microsoft.EntityFrameworkCore;' for an index of EF Core, or {1}"
+    );
+
+    public static readonly DiagnosticDescriptor ForeignIndex = Error(
+        "WVL066",
+        "An entity has an index of EF Core",
+        "[Index] of EF Core gives the entity '{0}' no index; write [Waverless.Entities.Index], or suppress "
+            + "this error if EF Core also maps the type"
+    );
+
+    public static readonly DiagnosticDescriptor UnaddedFunctions = Warning(
+        "WVL084",
+        "The program does not add its functions",
+        "The program does not add these functions of '{0}' to a host: {1}; {2}"
+    );
+
+    public static readonly DiagnosticDescriptor UnusedSetting = Error(
+        "WVL085",
+        "An imported attribute has no effect",
+        "[{0}] of Waverless has no effect, because '{1}' is not a function, job or step; add the using "
+            + "directive for the attribute of another library, or make the method a function"
+    );
+
     private static DiagnosticDescriptor Error(string id, string title, string message) =>
         new(id, title, message, "Waverless", DiagnosticSeverity.Error, isEnabledByDefault: true);
 

@@ -268,6 +268,8 @@ public sealed class DiagnosticTests
             .Concat(RawEntityReadTests.Rules)
             .Concat(TenantScopeTests.Rules)
             .Concat(JobTests.Rules)
+            .Concat(Programs.MisplacedAttributeTests.Rules)
+            .Append(Programs.AddWaverlessTests.Rule)
             .Concat(Cleanup.CleanupFixTests.Rules)
             .Append(Cleanup.ParallelStepTests.Rule)
             .ToHashSet();

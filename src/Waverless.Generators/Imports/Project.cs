@@ -12,8 +12,11 @@ namespace Waverless.Generators.Imports;
 /// </remarks>
 internal sealed class Project
 {
+    private readonly Compilation _withoutImports;
+
     private Project(Compilation compilation, string? imports, CancellationToken ct)
     {
+        _withoutImports = compilation;
         Imports = imports;
         Files = [.. compilation.SyntaxTrees.Select(tree => SourceFile.Of(tree, ct))];
         Compilation = compilation;
@@ -28,6 +31,8 @@ internal sealed class Project
     public Compilation Compilation { get; }
 
     public IReadOnlyList<SourceFile> Files { get; }
+
+    public bool IsProgram => Compilation.Options.OutputKind != OutputKind.DynamicallyLinkedLibrary;
 
     /// <summary>Source of the generated <c>using</c> directives. Null if there are none.</summary>
     public string? Imports { get; }
@@ -64,19 +69,63 @@ internal sealed class Project
     public IEnumerable<MarkedSymbol> Find<TNode>(string attribute, CancellationToken ct)
         where TNode : SyntaxNode
     {
-        var name = attribute[(attribute.LastIndexOf('.') + 1)..];
-        var spellings = new HashSet<string>(Files.SelectMany(file => file.Aliases)) { name };
-        var nodes =
-            from file in Files
-            from syntax in file.Attributes
-            let text = syntax.Name.GetLastToken().ValueText
-            where spellings.Contains(text) || spellings.Contains(text + NameUse.Suffix)
-            select syntax.Parent!.Parent;
+        var nodes = CandidatesOf(attribute).Select(syntax => syntax.Parent!.Parent);
         return from node in nodes.OfType<TNode>().Distinct()
             let symbol = SymbolOf(node, ct)
             where symbol is not null
             from found in symbol.GetAttributes().Where(one => IsOn(node, one, attribute)).Take(1)
             select new MarkedSymbol(node, symbol, found, Compilation);
+    }
+
+    /// <summary>Returns the attributes whose spelling can mean the class with a full name.</summary>
+    public IEnumerable<AttributeSyntax> CandidatesOf(string attribute)
+    {
+        var name = attribute[(attribute.LastIndexOf('.') + 1)..];
+        var spellings = new HashSet<string>(Files.SelectMany(file => file.Aliases)) { name };
+        return from file in Files
+            from syntax in file.Attributes
+            let text = syntax.Name.GetLastToken().ValueText
+            where spellings.Contains(text) || spellings.Contains(text + NameUse.Suffix)
+            select syntax;
+    }
+
+    /// <summary>Returns whether the name of an attribute resolves only through the imports.</summary>
+    public bool IsImported(AttributeData attribute, CancellationToken ct)
+    {
+        if (
+            Imports is null
+            || attribute.ApplicationSyntaxReference?.GetSyntax(ct) is not { } syntax
+        )
+        {
+            return false;
+        }
+
+        // The compiler can also offer a type that is no attribute, such as System.Index.
+        var type = _withoutImports.GetSemanticModel(syntax.SyntaxTree).GetTypeInfo(syntax, ct).Type;
+        return type is null || !attribute.Is(type.OriginalDefinition.ToDisplayString());
+    }
+
+    /// <summary>Returns whether other projects can use a symbol. False in a program.</summary>
+    public bool Exports(ISymbol symbol)
+    {
+        var hasFriends =
+            Compilation.Assembly.Find("System.Runtime.CompilerServices.InternalsVisibleToAttribute")
+            is not null;
+        for (var one = symbol; one is not null; one = one.ContainingType)
+        {
+            var isHidden = one.DeclaredAccessibility switch
+            {
+                Accessibility.Private => true,
+                Accessibility.Internal or Accessibility.ProtectedAndInternal => !hasFriends,
+                _ => false,
+            };
+            if (isHidden)
+            {
+                return false;
+            }
+        }
+
+        return !IsProgram;
     }
 
     // A partial type or method has the attributes of all its parts.

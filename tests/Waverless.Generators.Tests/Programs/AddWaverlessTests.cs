@@ -7,6 +7,8 @@ namespace Waverless.Generators.Programs;
 
 public sealed class AddWaverlessTests
 {
+    public const string Rule = "WVL084";
+
     private const string Interceptors = "Waverless.AddWaverless.g.cs";
 
     private const string Functions = """
@@ -51,9 +53,82 @@ public sealed class AddWaverlessTests
     [InlineData("s.AddWaverless(w => w.AddFunction('shop/buy', Shop.Buy));", "shop")]
     public async Task A_program_that_adds_functions_itself_gets_no_others(string code, string apps)
     {
-        var add = ProgramWith(code).Load<Action<IServiceCollection>>("Add");
+        var program = new UserProgram(
+            $"#pragma warning disable {Rule}\n{Functions}",
+            EntryWith(code)
+        )
+        {
+            Kind = OutputKind.ConsoleApplication,
+        };
+        var add = program.Load<Action<IServiceCollection>>("Add");
 
         Assert.Equal(apps, string.Join(' ', await AppsAsync(add)));
+    }
+
+    [Theory]
+    [InlineData("", "Admin Mail Shop", "call services.AddWaverless() in this project")]
+    [InlineData("s.AddShop().AddWaverless(1);", "Admin Mail Shop", "a call in a library")]
+    [InlineData(
+        "Func<Action<IWaverlessBuilder>?, IServiceCollection> add = s.AddWaverless; add(null);",
+        "Admin Mail Shop",
+        "through a delegate"
+    )]
+    [InlineData(
+        "s.AddWaverless(w => w.AddFunction('a/b', Shop.Buy));",
+        "Admin Mail",
+        "selects some"
+    )]
+    [InlineData("s.AddWaverless(w => w.AddShop().AddMail());", "Admin", "call AddAdmin()")]
+    [InlineData("s.AddWaverless(w => w.AddShop().AddAdmin());", "Mail", "call AddMail()")]
+    [InlineData("s.AddWaverless(w => w.AddShop().AddAdmin().AddMail());", "", "")]
+    [InlineData("s.AddWaverless(w => w.AddShop().UseMemory().AddAdmin().AddMail());", "", "")]
+    [InlineData(
+        "s.AddWaverless(w => { w.AddShop().AddMail();\n#if NEVER\n w.AddAdmin();\n#endif\n });",
+        "",
+        ""
+    )]
+    public void Each_class_that_no_call_adds_gets_a_warning(string code, string classes, string fix)
+    {
+        var problems = ProgramWith(code).Problems;
+
+        Assert.All(problems, one => Assert.StartsWith(Rule, one));
+        Assert.All(problems, one => Assert.Contains(fix, one));
+        Assert.Equal(classes, string.Join(' ', problems.Select(one => one.Split('\'')[1]).Order()));
+    }
+
+    [Fact]
+    public void The_warning_names_the_functions_that_a_partly_added_class_loses()
+    {
+        var program = new UserProgram(
+            "[Functions('a')] static class A { [Function] public static void F() { } "
+                + "[Function] public static void G() { } }",
+            EntryWith("s.AddWaverless(w => w.AddFunction('a/f', A.F));")
+        )
+        {
+            Kind = OutputKind.ConsoleApplication,
+        };
+
+        Assert.Contains("to a host: a/g;", Assert.Single(program.Problems));
+    }
+
+    [Theory]
+    [InlineData(OutputKind.DynamicallyLinkedLibrary, true, false)]
+    [InlineData(OutputKind.ConsoleApplication, false, false)]
+    [InlineData(OutputKind.ConsoleApplication, true, true)]
+    public void Libraries_tests_and_projects_that_disable_it_get_no_warning(
+        OutputKind kind,
+        bool isEnabled,
+        bool isTest
+    )
+    {
+        var program = new UserProgram(Functions, EntryWith(""))
+        {
+            Kind = kind,
+            HasInterceptors = isEnabled,
+            IsTest = isTest,
+        };
+
+        Assert.Empty(program.Problems);
     }
 
     [Fact]

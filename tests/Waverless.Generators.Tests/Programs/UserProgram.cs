@@ -46,6 +46,8 @@ internal sealed class UserProgram(params string[] sources)
 
     public bool HasInterceptors { get; init; } = true;
 
+    public bool IsTest { get; init; }
+
     public string[] AdditionalFiles { get; init; } = [];
 
     /// <summary>The errors and warnings of the generators and the compiler.</summary>
@@ -55,6 +57,7 @@ internal sealed class UserProgram(params string[] sources)
                 .GetDiagnostics()
                 .Concat(_findings)
                 .Where(one => one.Severity >= DiagnosticSeverity.Warning && one.Id != "CS1701")
+                .Where(one => !one.IsSuppressed)
                 .Select(one => $"{one.Id}: {one.GetMessage(null)}"),
         ];
 
@@ -107,7 +110,11 @@ internal sealed class UserProgram(params string[] sources)
                 generators.Select(one => one.AsSourceGenerator()),
                 AdditionalFiles.Select(path => new EmptyFile(path)),
                 parsing,
-                new BuildProperty("_WaverlessImportsNames", HasImports)
+                new BuildProperty(
+                    "_WaverlessImportsNames",
+                    HasImports,
+                    IsTest ? ["IsTestProject"] : []
+                )
             )
             .RunGeneratorsAndUpdateCompilation(compilation, out var output, out var findings);
         _findings.AddRange(findings);

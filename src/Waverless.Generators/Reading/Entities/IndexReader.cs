@@ -46,12 +46,19 @@ internal sealed class IndexReader(
         }
 
         findings.AddRange(
-            from declared in type.GetAttributes()
-            where declared.Is("System.Text.Json.Serialization.JsonDerivedTypeAttribute")
-            from subtype in declared
-                .ConstructorArguments.Select(one => one.Value)
-                .OfType<INamedTypeSymbol>()
-            where !SymbolEqualityComparer.Default.Equals(subtype, type)
+            from property in type.GetMembers().OfType<IPropertySymbol>()
+            where !properties.Contains(property, SymbolEqualityComparer.Default)
+            from attribute in IndexesOf(property)
+            select Finding.At(
+                Rules.BadIndex,
+                Names.LocationOf(attribute, property),
+                property.Name,
+                type.Name,
+                "has no effect; put it on a public or internal instance property with a getter"
+            )
+        );
+        findings.AddRange(
+            from subtype in SubtypesOf(type)
             from symbol in subtype.GetMembers().Add(subtype)
             from attribute in IndexesOf(symbol)
             where
@@ -91,6 +98,16 @@ internal sealed class IndexReader(
             indexes.Add([key]);
         }
     }
+
+    /// <summary>Returns the subtypes that an entity declares.</summary>
+    public static IEnumerable<INamedTypeSymbol> SubtypesOf(INamedTypeSymbol entity) =>
+        from declared in entity.GetAttributes()
+        where declared.Is("System.Text.Json.Serialization.JsonDerivedTypeAttribute")
+        from subtype in declared
+            .ConstructorArguments.Select(one => one.Value)
+            .OfType<INamedTypeSymbol>()
+        where !SymbolEqualityComparer.Default.Equals(subtype, entity)
+        select subtype;
 
     private static IEnumerable<AttributeData> IndexesOf(ISymbol symbol) =>
         symbol.GetAttributes().Where(one => one.Is(Names.Index));

@@ -26,12 +26,29 @@ internal sealed class ExplicitRegistrations(
             ? name.Parent.Parent as InvocationExpressionSyntax
             : name.Parent as InvocationExpressionSyntax;
 
-    public bool Exist() =>
-        project.Files.Any(file =>
-            file.UsesOf(_methods.Contains, ct).Any(IsGeneratedMethod)
-            || file.UsesOf(static text => text is "AddFunction" or "AddWorkflow", ct)
-                .Any(AddsMethodOfClass)
-            || HasExcludedCall(file)
+    public bool Exist() => GeneratedMethods().Any() || Handlers().Any();
+
+    /// <summary>Returns the functions that the project's code does not add, by class.</summary>
+    public ILookup<FunctionSet, FunctionMethod> FindOmitted()
+    {
+        var called = new HashSet<string>(GeneratedMethods());
+        var handlers = new HashSet<string>(Handlers());
+        var omitted =
+            from set in sets
+            where !called.Contains(AddAllWriter.Method) && !called.Contains($"Add{set.Name}")
+            from function in set.Functions
+            where !handlers.Contains($"{set.Type}.{function.Method}")
+            select (Set: set, Function: function);
+        return omitted.ToLookup(one => one.Set, one => one.Function);
+    }
+
+    /// <summary>Returns the names of the generated methods that the project uses.</summary>
+    private IEnumerable<string> GeneratedMethods() =>
+        project.Files.SelectMany(file =>
+            file.UsesOf(_methods.Contains, ct)
+                .Where(IsGeneratedMethod)
+                .Select(name => name.Identifier.ValueText)
+                .Concat(ExcludedCalls(file))
         );
 
     /// <summary>Returns false for a method of the same name, such as <c>services.AddShop()</c>.</summary>
@@ -42,37 +59,40 @@ internal sealed class ExplicitRegistrations(
         {
             var receiver = model.GetTypeInfo(access.Expression, ct).Type;
             return receiver is null or IErrorTypeSymbol or ITypeParameterSymbol
-                || Names.IsOrImplements(receiver, SetWriter.Builder);
+                || Names.IsOrImplements(receiver, SetWriter.Builder)
+                || IsGeneratedCall(access.Expression);
         }
 
         return model.GetSymbolInfo(name, ct).Symbol is null;
     }
 
-    /// <summary>Returns whether the handler of a call is a method of a class with functions.</summary>
-    private bool AddsMethodOfClass(SimpleNameSyntax name)
-    {
-        var model = project.Compilation.GetSemanticModel(name.SyntaxTree);
-        var handlers =
-            from argument in CallOf(name)?.ArgumentList.Arguments ?? default
-            where argument.Expression is SimpleNameSyntax or MemberAccessExpressionSyntax
-            from method in model.GetMemberGroup(argument.Expression, ct).OfType<IMethodSymbol>()
-            select method;
-        return handlers.Any(method =>
-            sets.Any(set =>
-                set.Type == Names.Of(method.ContainingType)
-                && set.Functions.Any(function => function.Method == method.Name)
-            )
-        );
-    }
+    // The compiler gives such a call the return type of any other method with the same name.
+    private bool IsGeneratedCall(ExpressionSyntax expression) =>
+        expression is InvocationExpressionSyntax call
+        && call.Expression.GetLastToken().Parent is SimpleNameSyntax name
+        && _methods.Contains(name.Identifier.ValueText)
+        && IsGeneratedMethod(name);
+
+    /// <summary>Returns the full names of the functions' methods that are the handler of a call.</summary>
+    private IEnumerable<string> Handlers() =>
+        from file in project.Files
+        from name in file.UsesOf(static text => text is "AddFunction" or "AddWorkflow", ct)
+        let model = project.Compilation.GetSemanticModel(name.SyntaxTree)
+        from argument in CallOf(name)?.ArgumentList.Arguments ?? default
+        where argument.Expression is SimpleNameSyntax or MemberAccessExpressionSyntax
+        from method in model.GetMemberGroup(argument.Expression, ct).OfType<IMethodSymbol>()
+        let type = Names.Of(method.ContainingType)
+        where
+            sets.Any(set => set.Type == type && set.Functions.Any(one => one.Method == method.Name))
+        select $"{type}.{method.Name}";
 
     // Otherwise, a class that only `#if DEBUG` adds would be added by the release build.
-    private bool HasExcludedCall(SourceFile file)
-    {
-        var root = file.Tree.GetRoot(ct);
-        return root.ContainsDirectives
-            && root.DescendantTrivia(node => node.ContainsDirectives)
-                .Where(trivia => trivia.IsKind(SyntaxKind.DisabledTextTrivia))
-                .SelectMany(trivia => SyntaxFactory.ParseTokens(trivia.ToString()))
-                .Any(token => _methods.Contains(token.Text));
-    }
+    private IEnumerable<string> ExcludedCalls(SourceFile file) =>
+        file
+            .Tree.GetRoot(ct)
+            .DescendantTrivia(node => node.ContainsDirectives)
+            .Where(trivia => trivia.IsKind(SyntaxKind.DisabledTextTrivia))
+            .SelectMany(trivia => SyntaxFactory.ParseTokens(trivia.ToString()))
+            .Select(token => token.Text)
+            .Where(_methods.Contains);
 }

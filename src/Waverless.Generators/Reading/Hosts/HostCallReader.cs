@@ -24,9 +24,11 @@ internal sealed class HostCallReader(
     /// <summary>Returns the calls. Empty for a library, and if the program selects its functions.</summary>
     public EquatableArray<HostCall> Read()
     {
-        var isProgram =
-            project.Compilation.Options.OutputKind != OutputKind.DynamicallyLinkedLibrary;
-        if (!isProgram || !CanIntercept() || new ExplicitRegistrations(project, sets, ct).Exist())
+        if (
+            !project.IsProgram
+            || !CanIntercept()
+            || new ExplicitRegistrations(project, sets, ct).Exist()
+        )
         {
             return default;
         }
@@ -36,6 +38,38 @@ internal sealed class HostCallReader(
             from name in file.UsesOf(static text => text == "AddWaverless", ct)
             select Read(ExplicitRegistrations.CallOf(name));
         return new([.. calls.OfType<HostCall>()]);
+    }
+
+    /// <summary>Reports each class of a program with functions that no call adds.</summary>
+    /// <remarks>Unlike a <see cref="Finding"/>, a diagnostic obeys <c>#pragma</c>.</remarks>
+    public IEnumerable<Diagnostic> FindUnadded()
+    {
+        if (sets.Count == 0 || !project.IsProgram || !CanIntercept() || Read().Count > 0)
+        {
+            return [];
+        }
+
+        var registrations = new ExplicitRegistrations(project, sets, ct);
+        var selects = registrations.Exist();
+        var types = project
+            .Find<TypeDeclarationSyntax>(Names.Functions, ct)
+            .Select(found => (INamedTypeSymbol)found.Symbol)
+            .Concat(
+                project.Find<SyntaxNode>(Names.Job, ct).Select(found => found.Symbol.ContainingType)
+            );
+        return from omitted in registrations.FindOmitted()
+            let type = types.First(one => Names.Of(one) == omitted.Key.Type)
+            select Diagnostic.Create(
+                Rules.UnaddedFunctions,
+                type.Locations[0],
+                type.Name,
+                string.Join(", ", omitted.Select(function => function.Address)),
+                selects
+                    ? $"call Add{omitted.Key.Name}() in the callback of AddWaverless, which adds no "
+                        + "functions in a project that selects some itself"
+                    : "call services.AddWaverless() in this project, because a call in a library or "
+                        + "through a delegate does not add them"
+            );
     }
 
     // The package's targets list the namespace. Without it, an interceptor is a compile error.
