@@ -61,7 +61,7 @@ public sealed class DiskFullTests
         await AssertAllReadAsync(again, acknowledged);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_store_with_a_long_log_opens_on_a_disk_without_a_free_byte()
     {
         using var disk = TmpfsMount.OrSkip(mebibytes: 128);
@@ -117,7 +117,7 @@ public sealed class DiskFullTests
         Assert.True((await engine.VerifyAsync(Ct)).IsSound);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_full_local_copy_rejects_a_commit_before_the_shared_log_has_it()
     {
         using var disk = TmpfsMount.OrSkip(mebibytes: 48);

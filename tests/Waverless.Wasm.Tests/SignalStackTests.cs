@@ -5,7 +5,7 @@ namespace Waverless.Wasm;
 
 public sealed class SignalStackTests
 {
-    [Fact]
+    [FullRunFact]
     public async Task A_thread_that_has_run_a_guest_leaves_no_mappings_behind()
     {
         const int Threads = 1_000;

@@ -17,7 +17,7 @@ public sealed class CascadeDrainTests
 
     private readonly List<(string Chain, int Version)> _runs = [];
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void Each_cascade_runs_in_one_version_while_all_kinds_of_work_arrive(bool hasDatabase) =>
@@ -27,7 +27,7 @@ public sealed class CascadeDrainTests
             seed => new CascadeDrainTests().Simulate(seed, hasDatabase)
         );
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void A_message_of_another_app_that_arrives_during_the_switch_runs_in_one_version(
@@ -78,7 +78,7 @@ public sealed class CascadeDrainTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void A_timeout_names_the_work_and_continues_the_old_version(bool hasDatabase)
@@ -121,7 +121,7 @@ public sealed class CascadeDrainTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]

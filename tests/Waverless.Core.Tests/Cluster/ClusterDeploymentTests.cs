@@ -47,7 +47,7 @@ public sealed class ClusterDeploymentTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void A_version_that_fails_to_start_on_the_deploying_node_is_activated_nowhere()
     {
         var sim = new ClusterSim { Depots = true };
@@ -87,7 +87,7 @@ public sealed class ClusterDeploymentTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void The_most_recent_versions_are_kept_and_available_for_rollback()
     {
         var sim = new ClusterSim { Depots = true };
@@ -113,7 +113,7 @@ public sealed class ClusterDeploymentTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void The_earlier_version_is_active_on_all_nodes_when_a_rollback_returns()
     {
         var sim = new ClusterSim(nodes: 4) { Depots = true };
@@ -186,7 +186,7 @@ public sealed class ClusterDeploymentTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void A_long_compilation_does_not_delay_the_deployment_of_another_app()
     {
         var sim = new ClusterSim { Depots = true, CompileSeconds = { [HashOf(1)] = 200 } };

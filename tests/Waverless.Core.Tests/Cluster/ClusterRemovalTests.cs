@@ -16,7 +16,7 @@ public sealed class ClusterRemovalTests
 {
     private const int Keys = 24;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void Running_calls_commit_and_their_events_and_timers_wait_for_the_next_deployment(
@@ -80,7 +80,7 @@ public sealed class ClusterRemovalTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     [ExpectsLog(LogId.RemovalNotDrained)]
@@ -239,7 +239,7 @@ public sealed class ClusterRemovalTests
         }
     }
 
-    [Fact]
+    [FullRunFact]
     public void All_nodes_agree_after_a_concurrent_deployment_and_removal() =>
         SimSeeds.Run(
             quick: 4,
@@ -288,7 +288,7 @@ public sealed class ClusterRemovalTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void Data_without_an_app_can_be_deleted_on_any_node(bool hasDatabase)
@@ -309,7 +309,7 @@ public sealed class ClusterRemovalTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void Events_without_an_app_can_be_deleted_on_any_node(bool hasDatabase)
@@ -343,7 +343,7 @@ public sealed class ClusterRemovalTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void Old_metadata_neither_returns_a_removed_app_nor_deletes_a_later_deployment(
@@ -387,7 +387,7 @@ public sealed class ClusterRemovalTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(Faults.Peers | Faults.Store)]
     [ExpectsLog(LogId.RemovalRestored)]
     public void An_app_stays_removed_when_the_metadata_node_starts_from_a_backup()

@@ -325,7 +325,7 @@ public sealed class EventPlacementTests
         }
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1)]
     [InlineData(4)]
     public void Events_on_other_nodes_do_not_use_the_slots_of_their_owner(int concurrency)

@@ -57,7 +57,7 @@ public sealed class EveryNodeTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     [ExpectsLog(Faults.Peers | Faults.Store | Faults.Database, LogId.CopyDropped)]

@@ -10,7 +10,7 @@ namespace Waverless.Cluster;
 /// <summary>Writes to a partition of another node during deployments and failures.</summary>
 public sealed class RemoteWriteTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

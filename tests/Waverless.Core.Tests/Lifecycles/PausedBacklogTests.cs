@@ -12,7 +12,7 @@ public sealed class PausedBacklogTests
 {
     private const string Order = "shop/order";
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1, false)]
     [InlineData(1, true)]
     [InlineData(5, false)]

@@ -33,7 +33,7 @@ public sealed class ReferenceModelTests
     public void Timers_jobs_and_workflows_follow_their_tables_of_states() =>
         SimSeeds.Run(quick: 6, full: 300, seed => Run(seed));
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("Start w0 1; Start* w0 + Signal w0; Wait 1")]
     [InlineData(
         "Pause order 1; Start w0 + Cancel w0; Start* w0; Restart w0 + Signal w0; Pause order"

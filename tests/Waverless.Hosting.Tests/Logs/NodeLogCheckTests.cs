@@ -108,14 +108,14 @@ public sealed class NodeLogCheckTests
     {
         private TestNode? _disposedLater;
 
-        [Fact(Explicit = true)]
+        [FullRunFact(Explicit = true)]
         public async Task InTest()
         {
             await using var node = await StartAsync();
             await node.CallAsync("shop/order");
         }
 
-        [Fact(Explicit = true)]
+        [FullRunFact(Explicit = true)]
         [ExpectsLog(LogId.FunctionOutput)]
         public async Task AfterResponse()
         {
@@ -131,13 +131,13 @@ public sealed class NodeLogCheckTests
             Assert.True((await response).IsSuccessStatusCode);
         }
 
-        [Fact(Explicit = true)]
+        [FullRunFact(Explicit = true)]
         public async Task InDispose() => _disposedLater = await StartAsync();
 
-        [Fact(Explicit = true)]
+        [FullRunFact(Explicit = true)]
         public async Task InClassFixture() => await shared.Node.CallAsync("shop/order");
 
-        [Fact(Explicit = true)]
+        [FullRunFact(Explicit = true)]
         public void InAssemblyFixture() =>
             NodeLog.OfAssembly.Add("Waverless", (int)LogLevel.Warning, 1, "no tea left", null);
 

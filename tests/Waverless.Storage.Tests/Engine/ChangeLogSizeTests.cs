@@ -13,7 +13,7 @@ public sealed class ChangeLogSizeTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false, null, null, 13, 16)]
     [InlineData(false, null, 20 * MiB, 13, 16)]
     [InlineData(false, 64 * MiB, MiB, 22, 24)]

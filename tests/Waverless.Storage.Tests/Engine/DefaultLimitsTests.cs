@@ -15,7 +15,7 @@ public sealed class DefaultLimitsTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _place.DisposeAsync();
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("restart", false)]
     [InlineData("restart", true)]
     [InlineData("move", false)]
@@ -33,7 +33,7 @@ public sealed class DefaultLimitsTests : IAsyncDisposable
         Assert.Empty((await engine.VerifyAsync(Ct)).Defects);
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(true, false)]
     [InlineData(false, true)]
     public async Task An_earlier_partition_gets_only_the_limit_that_the_host_sets(

@@ -23,7 +23,7 @@ public sealed class IndexTailsTests : IDisposable
         _folder.Delete(recursive: true);
     }
 
-    [Fact]
+    [FullRunFact]
     public void A_tail_equals_the_store_while_its_list_grows_and_shrinks()
     {
         var (random, model, served) = (new Random(1), new SortedSet<int>(), 0);

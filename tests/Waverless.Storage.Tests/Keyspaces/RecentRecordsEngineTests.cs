@@ -17,7 +17,7 @@ public sealed class RecentRecordsEngineTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false, "moved")]
     [InlineData(true, "lost")]
     public async Task Erasures_expiry_moves_and_lost_commits_have_the_same_results_without_the_table(

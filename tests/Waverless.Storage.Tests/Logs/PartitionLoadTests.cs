@@ -44,7 +44,7 @@ public sealed class PartitionLoadTests : IDisposable
         Assert.True((await disk.VerifyAsync(Ct)).IsSound);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task Records_that_are_not_in_order_are_loaded_too()
     {
         var partition = await LoadedPartition.CreateAsync();
@@ -101,7 +101,7 @@ public sealed class PartitionLoadTests : IDisposable
         await LoadedPartition.AssertLoadedAsync(engine);
     }
 
-    [Fact]
+    [FullRunFact]
     public async Task A_full_disk_ends_the_load_with_a_clear_error()
     {
         using var disk = TmpfsMount.OrSkip(mebibytes: 16);

@@ -65,7 +65,7 @@ public sealed class RocksTuningTests
         Assert.Equal(0, Of(KeptByAllocatorMax).ArenaBlockBytes);
     }
 
-    [Fact]
+    [FullRunFact]
     public void A_write_buffer_with_large_arena_blocks_fills_near_its_configured_size()
     {
         const int ValueBytes = 64 * 1024;
@@ -95,7 +95,7 @@ public sealed class RocksTuningTests
         }
     }
 
-    [Fact]
+    [FullRunFact]
     public void Block_cache_usage_stays_near_its_configured_size_during_reads()
     {
         const long Cache = 1L << 20;

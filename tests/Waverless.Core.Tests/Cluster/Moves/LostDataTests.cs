@@ -37,7 +37,7 @@ public sealed class LostDataTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.DeploymentRestored, LogId.MapRestored)]
     public void Deployed_apps_are_restored_after_the_metadata_disk_is_lost()
     {
@@ -65,7 +65,7 @@ public sealed class LostDataTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.MoveFailed, LogId.MapMerged)]
     public void An_old_placement_map_from_a_metadata_backup_is_merged_with_newer_maps()
     {
@@ -90,7 +90,7 @@ public sealed class LostDataTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.MapRestored)]
     public void A_cluster_restarted_without_its_metadata_waits_for_all_of_its_nodes()
     {
@@ -153,7 +153,7 @@ public sealed class LostDataTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(true)]
     [InlineData(false)]
     [ExpectsLog(LogId.DataMissing)]
@@ -233,7 +233,7 @@ public sealed class LostDataTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.MoveFailed, LogId.LossAccepted, LogId.CopyKept)]
     public void The_source_keeps_its_copy_of_a_moved_shard_if_the_new_owner_lost_the_data()
     {

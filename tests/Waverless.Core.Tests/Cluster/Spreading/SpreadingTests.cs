@@ -36,7 +36,7 @@ public sealed class SpreadingTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(0.001, 10, null)]
     [InlineData(0.004, 1_000_000, null)]
     [InlineData(0.2, 10, "locality")]

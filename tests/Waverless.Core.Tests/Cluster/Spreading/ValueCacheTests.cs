@@ -11,7 +11,7 @@ namespace Waverless.Cluster.Spreading;
 
 public sealed class ValueCacheTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData(500_000, false, 1)]
     [InlineData(3_000_000, true, 1)]
     [InlineData(500_000, false, 8)]
@@ -136,7 +136,7 @@ public sealed class ValueCacheTests
         Assert.NotEqual(0, cache.Bytes);
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

@@ -7,7 +7,7 @@ namespace Waverless.Cluster.Updates;
 [ExpectsLog(LogId.OutdatedNode)]
 public sealed class NodeFormatsTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void A_node_starts_only_when_no_running_member_would_misread_its_records(

@@ -88,7 +88,7 @@ public sealed class PlacementTests
             Assert.Equal([both.Id], _hosts.OwnersOf("a"));
         });
 
-    [Fact]
+    [FullRunFact]
     public void An_app_whose_shard_is_owned_by_another_application_works_and_reports_the_sharing() =>
         _hosts.Run(async () =>
         {
@@ -128,7 +128,7 @@ public sealed class PlacementTests
             Assert.Null(owner.Node.Cluster!.Apps!.FindSharedShard());
         });
 
-    [Fact]
+    [FullRunFact]
     public void The_timer_of_a_new_app_without_data_starts() =>
         _hosts.Run(async () =>
         {

@@ -24,7 +24,7 @@ public sealed class ReachabilityTests
 
     private readonly HostsSim _hosts = new();
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]
@@ -80,7 +80,7 @@ public sealed class ReachabilityTests
             }
         );
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void Exactly_one_isolated_host_takes_over_when_the_owner_stops_or_crashes(

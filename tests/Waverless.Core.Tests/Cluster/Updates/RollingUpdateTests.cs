@@ -53,7 +53,7 @@ public sealed class RollingUpdateTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void An_event_that_fails_on_another_host_follows_the_retry_settings_of_that_host()
     {

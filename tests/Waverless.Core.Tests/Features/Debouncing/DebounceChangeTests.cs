@@ -44,7 +44,7 @@ public sealed class DebounceChangeTests
         }
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData("f", 0, 1)]
     [InlineData("f", 70, 1)]
     [InlineData("f", 70, 5)]

@@ -134,7 +134,7 @@ public sealed class DebounceSimulationTests
             }
         );
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(Faults.Functions | Faults.Database | Faults.Peers | Faults.Store)]
     public void No_update_is_lost_repeated_or_reordered_when_owners_leave_and_crash() =>
         SimSeeds.Run(

@@ -20,7 +20,7 @@ public sealed class JobChainSimulationTests
 {
     private const int Count = 30;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1, false)]
     [InlineData(3, false)]
     [InlineData(3, true)]

@@ -90,7 +90,7 @@ public sealed class JobDetailsTests
             Assert.Contains("has 16385 bytes", LossOf(lost), StringComparison.Ordinal);
         });
 
-    [Fact]
+    [FullRunFact]
     public void A_job_in_a_large_commit_keeps_its_payload_only_from_its_start() =>
         _sim.Run(async () =>
         {

@@ -8,7 +8,7 @@ namespace Waverless.Jobs;
 
 public sealed class JobRemovalTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData(true)]
     [InlineData(false)]
     [ExpectsLog(LogId.EventFailed)]

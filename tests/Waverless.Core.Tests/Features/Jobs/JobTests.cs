@@ -267,7 +267,7 @@ public sealed class JobTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(Faults.Functions)]
     public void Long_texts_are_truncated_and_an_oversized_result_fails_the_job()
     {

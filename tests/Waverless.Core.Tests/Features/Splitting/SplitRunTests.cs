@@ -14,7 +14,7 @@ public sealed class SplitRunTests
 
     private ClusterSimNode First => _sim.Nodes[1];
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1, 1)]
     [InlineData(8, 5)]
     [InlineData(64, 70)]
@@ -52,7 +52,7 @@ public sealed class SplitRunTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void A_share_has_its_lines_in_the_order_of_the_input_also_in_a_later_step()
     {
         var app = _sim.App("words");
@@ -81,7 +81,7 @@ public sealed class SplitRunTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void Parts_run_while_the_input_arrives_and_a_cut_input_leaves_none()
     {
         WordCount.Declare(_sim.App("words"));
@@ -106,7 +106,7 @@ public sealed class SplitRunTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(Faults.Peers | Faults.Store)]
     public void The_loss_of_the_receiving_node_fails_the_run_and_leaves_no_parts()
     {
@@ -127,7 +127,7 @@ public sealed class SplitRunTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void An_upload_may_pause_for_longer_than_its_lease()
     {
         WordCount.Declare(_sim.App("words"));
@@ -143,7 +143,7 @@ public sealed class SplitRunTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void A_cancellation_stops_the_upload_and_removes_later_parts()
     {
         WordCount.Declare(_sim.App("words"));
@@ -216,7 +216,7 @@ public sealed class SplitRunTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void A_share_above_the_body_limit_fails_the_run_with_advice()
     {
         WordCount
@@ -252,7 +252,7 @@ public sealed class SplitRunTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void The_name_of_a_run_is_refused_until_the_run_has_ended()
     {
         WordCount.Declare(_sim.App("words"));
@@ -305,7 +305,7 @@ public sealed class SplitRunTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void Each_write_to_the_key_starts_a_run_after_the_earlier_run()
     {
         WordCount.Declare(_sim.App("words"));
@@ -326,7 +326,7 @@ public sealed class SplitRunTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     public void A_call_starts_a_run_and_can_wait_for_its_end()
     {
         WordCount.Declare(_sim.App("words"));

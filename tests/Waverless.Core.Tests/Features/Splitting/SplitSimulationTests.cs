@@ -8,14 +8,14 @@ namespace Waverless.Splitting;
 [ExpectsLog(Faults.Peers | Faults.Store | Faults.Database)]
 public sealed class SplitSimulationTests(ITestOutputHelper output)
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void A_run_is_exact_under_crashes_moves_repartitioning_and_deployments(
         bool hasDatabase
     ) => SimSeeds.Run(quick: 3, full: 100, seed => Simulate(seed, hasDatabase));
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void A_run_finishes_in_a_version_that_declares_drain(bool isUpload)

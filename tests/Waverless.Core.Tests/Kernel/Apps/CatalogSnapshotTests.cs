@@ -23,7 +23,7 @@ public sealed class CatalogSnapshotTests
         from shared in Name.Array[0, 3]
         select new Step(app, removes == 0, [.. watched.Distinct()], [.. shared.Distinct()]);
 
-    [Fact]
+    [FullRunFact]
     public void A_snapshot_has_the_triggers_of_all_apps_after_any_sequence_of_changes() =>
         Steps.Array[1, 12].Seeded().Sample(Check, iter: 300);
 

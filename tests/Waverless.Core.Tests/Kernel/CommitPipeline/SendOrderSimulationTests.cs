@@ -16,7 +16,7 @@ public sealed class SendOrderSimulationTests
     private static readonly string[] Senders = ["atomic", "immediate"];
     private static readonly string[] Chains = ["key", "message", "ordered"];
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1, false)]
     [InlineData(3, false)]
     [InlineData(3, true)]

@@ -50,7 +50,7 @@ public sealed class UnreadableKeyTests
         );
     }
 
-    [Fact]
+    [FullRunFact]
     public void A_replay_runs_with_the_key_that_a_new_version_reads() =>
         Run(async shop =>
         {

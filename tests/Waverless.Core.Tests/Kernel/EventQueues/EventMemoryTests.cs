@@ -26,7 +26,7 @@ public sealed class EventMemoryTests
         Delayed,
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(Backlog.Slow, 400, 50_000, 10)]
     [InlineData(Backlog.Retries, 400, 50_000, 10)]
     [InlineData(Backlog.Delayed, 400, 50_000, 10)]
@@ -81,7 +81,7 @@ public sealed class EventMemoryTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(20, 900_000, false)]
     [InlineData(2_000, 300, true)]
     public void Failing_messages_delay_no_other_key(int failing, int bytes, bool hasFairnessKeys)

@@ -11,7 +11,7 @@ public sealed class LockTests
 {
     private readonly Sim _sim = new();
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(CommitMode.Atomic)]
     [InlineData(CommitMode.Immediate)]
     public void Under_a_lock_no_update_is_lost(CommitMode mode)

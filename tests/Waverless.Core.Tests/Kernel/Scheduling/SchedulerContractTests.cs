@@ -8,7 +8,7 @@ public sealed class SchedulerContractTests
 {
     public static TheoryData<string> Names => [.. NewCatalog().Names];
 
-    [Theory]
+    [FullRunTheory]
     [MemberData(nameof(Names))]
     public async Task The_contract_holds(string scheduler)
     {

@@ -21,7 +21,7 @@ namespace Waverless.Simulation.BadDay;
 )]
 public sealed class BadDaySimulationTests
 {
-    [Theory]
+    [FullRunTheory]
     [InlineData(1, false, false)]
     [InlineData(1, true, false)]
     [InlineData(3, true, false)]

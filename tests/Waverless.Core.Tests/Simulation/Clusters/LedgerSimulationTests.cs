@@ -9,7 +9,7 @@ namespace Waverless.Simulation.Clusters;
 )]
 public sealed class LedgerSimulationTests(ITestOutputHelper output)
 {
-    [Fact]
+    [FullRunFact]
     public void Stored_items_match_the_client_responses_under_random_faults()
     {
         var (items, added) = (0, 0);

@@ -10,7 +10,7 @@ public sealed class MembershipFigures(ITestOutputHelper output)
     private const double QuietSeconds = 120;
     private const int LoadBytes = 100;
 
-    [Theory(Explicit = true)]
+    [FullRunTheory(Explicit = true)]
     [InlineData(3, 100)]
     [InlineData(10, 100)]
     [InlineData(50, 10)]
@@ -33,7 +33,7 @@ public sealed class MembershipFigures(ITestOutputHelper output)
         }
     }
 
-    [Theory(Explicit = true)]
+    [FullRunTheory(Explicit = true)]
     [InlineData(10, 30)]
     [InlineData(100, 30)]
     [InlineData(1_000, 5)]

@@ -16,7 +16,7 @@ public sealed class ScalingFigures(ITestOutputHelper output)
     private const double SecondsPerPulse = LoadLimits.SampleIntervalMs / 1000.0;
 
     /// <summary>Measures heartbeats with the load reports of idle and of busy nodes.</summary>
-    [Theory(Explicit = true)]
+    [FullRunTheory(Explicit = true)]
     [InlineData(10, LoadBytes, 30)]
     [InlineData(100, LoadBytes, 30)]
     [InlineData(10, LoadBytes + StatisticsLimits.ReportBytesMax, 30)]
@@ -51,7 +51,7 @@ public sealed class ScalingFigures(ITestOutputHelper output)
     }
 
     /// <summary>Measures the size of the placement map in bytes.</summary>
-    [Theory(Explicit = true)]
+    [FullRunTheory(Explicit = true)]
     [InlineData(10)]
     [InlineData(100)]
     [InlineData(1_000)]

@@ -34,7 +34,7 @@ public sealed class CheckpointCatchUpTests
             one.Partition.App == "shop"
         ).Entries.Count;
 
-    [Fact]
+    [FullRunFact]
     public void Failing_checkpoints_are_reported_and_catch_up_when_the_cause_is_gone() =>
         _sim.Run(async () =>
         {
@@ -51,7 +51,7 @@ public sealed class CheckpointCatchUpTests
             await AssertCaughtUpAsync();
         });
 
-    [Fact]
+    [FullRunFact]
     public void A_node_truncates_a_long_log_after_loading() =>
         _sim.Run(async () =>
         {
@@ -65,7 +65,7 @@ public sealed class CheckpointCatchUpTests
             await AssertCaughtUpAsync();
         });
 
-    [Fact]
+    [FullRunFact]
     public void A_catch_up_that_ends_early_keeps_its_progress_and_loses_nothing() =>
         _sim.Run(async () =>
         {

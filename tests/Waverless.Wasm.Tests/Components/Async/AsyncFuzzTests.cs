@@ -25,7 +25,7 @@ public sealed class AsyncFuzzTests
     /// A program grows by random steps. A step that traps is replaced, so that long programs reach each
     /// misuse in many states.
     /// </summary>
-    [Fact]
+    [FullRunFact]
     public async Task Random_built_ins_end_at_most_their_own_call()
     {
         List<WitValue> program = [];
@@ -79,7 +79,7 @@ public sealed class AsyncFuzzTests
         );
     }
 
-    [Fact]
+    [FullRunFact]
     public void Damaged_definitions_are_linked_or_rejected()
     {
         var original = Script.Assemble(new TestGuest().Text);

@@ -346,7 +346,7 @@ public sealed class TaskTests
             $"(if (i32.lt_s (memory.grow (i32.const {pages})) (i32.const 0)) (then unreachable))";
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(NewStream, "holds 32767 handles")]
     [InlineData("(drop (call $sleep (i32.const 3600000)))", "holds 32767 handles")]
     [InlineData(

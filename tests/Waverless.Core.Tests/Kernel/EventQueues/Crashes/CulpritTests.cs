@@ -12,7 +12,7 @@ public sealed class CulpritTests
     private SimNode _node = null!;
     private int _deaths;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(1, 0, 4)]
     [InlineData(3, 0, 8)]
     [InlineData(1, 60, 6)]
@@ -40,7 +40,7 @@ public sealed class CulpritTests
         });
     }
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(2)]
     [InlineData(100)]
     [ExpectsLog(LogId.DeadLetter)]

@@ -14,7 +14,7 @@ public sealed class KeySetSimulationTests
     public void Each_completion_of_a_set_takes_effect_once_despite_crashes_and_failed_commits() =>
         SimSeeds.Run(quick: 6, full: 24, seed => new Story(seed).Run());
 
-    [Fact]
+    [FullRunFact]
     public void A_write_and_a_conditional_deletion_of_one_key_survive_an_interrupted_update() =>
         new Story(917289321).Run();
 

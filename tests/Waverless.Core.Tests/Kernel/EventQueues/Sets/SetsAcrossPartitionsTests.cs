@@ -13,7 +13,7 @@ public sealed class SetsAcrossPartitionsTests
     private const int Jobs = 3;
     private const int Parts = 12;
 
-    [Theory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void Each_completion_takes_effect_once_under_crashes_moves_and_repartitioning(

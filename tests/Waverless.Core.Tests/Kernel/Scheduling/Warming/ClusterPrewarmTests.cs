@@ -61,7 +61,7 @@ public sealed class ClusterPrewarmTests
         });
     }
 
-    [Fact]
+    [FullRunFact]
     [ExpectsLog(LogId.RemovingNode)]
     public void A_timer_is_warmed_on_the_node_that_has_taken_over()
     {
