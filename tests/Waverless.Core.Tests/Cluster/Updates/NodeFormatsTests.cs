@@ -55,10 +55,10 @@ public sealed class NodeFormatsTests
         });
     }
 
-    private static Task RegisterAsync(ClusterSim sim, int formats)
+    private static async Task RegisterAsync(ClusterSim sim, int formats)
     {
         var node = sim.Nodes[1];
         var record = new NodeRecord { Node = 2, FormatLevel = formats };
-        return node.On(() => node.Node.Cluster!.Catalog!.Store.RegisterAsync(record, default));
+        await node.On(() => node.Node.Cluster!.Catalog!.Store.RegisterAsync(record, default));
     }
 }
