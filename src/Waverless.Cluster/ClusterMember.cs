@@ -18,7 +18,6 @@ using Waverless.Cluster.Updates;
 using Waverless.Cluster.Views;
 using Waverless.Concurrency;
 using Waverless.Events;
-using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Nodes;

@@ -8,7 +8,6 @@ using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
-using Waverless.Concurrency;
 using Waverless.Exports;
 using Waverless.Flow;
 using Waverless.Hosting;

@@ -4,8 +4,6 @@ using Microsoft.Extensions.Options;
 using Npgsql;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
-using Waverless.Hosting.Logs;
-using Waverless.Hosting.Threads;
 using Waverless.Runtime.Managed;
 using Waverless.Sql;
 using Waverless.Storage.Postgres;

@@ -2,7 +2,6 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.EntityFrameworkCore.Relational;
 using Waverless.EntityFrameworkCore.Support;
-using Waverless.Hosting;
 using Waverless.Tenancy;
 using static Waverless.EntityFrameworkCore.Support.Shop;
 

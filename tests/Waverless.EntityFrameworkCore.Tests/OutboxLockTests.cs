@@ -6,7 +6,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.EntityFrameworkCore.Relational;
 using Waverless.EntityFrameworkCore.Support;
 using Waverless.Hosting;
-using Waverless.Jobs;
 using Waverless.Sql;
 using Waverless.Workflows;
 using static Waverless.EntityFrameworkCore.Support.Shop;

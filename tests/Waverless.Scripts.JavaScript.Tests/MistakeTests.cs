@@ -1,5 +1,3 @@
-using Waverless.Invocations;
-
 namespace Waverless.Scripts.JavaScript;
 
 [Collection(nameof(JavaScriptNode))]

@@ -1,4 +1,3 @@
-using Waverless.Shared;
 using Waverless.Wasm.Support;
 
 namespace Waverless.Wasm;

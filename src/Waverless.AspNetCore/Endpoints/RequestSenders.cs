@@ -6,7 +6,6 @@ using Microsoft.Net.Http.Headers;
 using Waverless.AspNetCore.Users;
 using Waverless.Flow;
 using Waverless.Hosting;
-using Waverless.Invocations;
 
 namespace Waverless.AspNetCore.Endpoints;
 

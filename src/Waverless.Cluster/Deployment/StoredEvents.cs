@@ -6,7 +6,6 @@ using Waverless.Cluster.Routing;
 using Waverless.Kv;
 using Waverless.Messaging;
 using Waverless.Nodes;
-using Refusal = Waverless.Cluster.Messages.Wire.Refusal;
 
 namespace Waverless.Cluster.Deployment;
 

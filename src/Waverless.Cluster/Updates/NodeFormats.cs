@@ -4,7 +4,6 @@ using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Membership;
 using Waverless.Concurrency;
 using Waverless.Kv;
-using Waverless.Nodes;
 
 namespace Waverless.Cluster.Updates;
 

@@ -5,7 +5,6 @@ using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
-using Waverless.Nodes;
 using Waverless.Tenancy;
 using Waverless.Timers;
 using Waverless.Workflows;

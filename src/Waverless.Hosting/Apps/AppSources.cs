@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Runtime.Managed;
 using Waverless.Tenancy;

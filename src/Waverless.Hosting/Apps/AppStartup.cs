@@ -1,7 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Concurrency;
-using Waverless.Hosting.Health;
 using Waverless.Hosting.Packages;
 using Waverless.Runtime.Managed;
 

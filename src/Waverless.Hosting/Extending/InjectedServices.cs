@@ -1,7 +1,5 @@
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Hosting;
 using Waverless.Hosting.Outputs;
 using Waverless.Hosting.Splitting;
 using Waverless.Jobs;

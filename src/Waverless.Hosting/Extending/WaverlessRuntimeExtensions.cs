@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Waverless.Hosting;
-using Waverless.Hosting.Extending;
 using Waverless.Runtime;
 using Waverless.Scheduling;
 

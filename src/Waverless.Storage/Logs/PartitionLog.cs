@@ -1,4 +1,3 @@
-using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Kv.Logs;

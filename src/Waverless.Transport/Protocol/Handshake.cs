@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Waverless.Cluster;
 using Waverless.Messaging;
-using Waverless.Transport.Identity;
 using Waverless.Transport.Protocol.Protos;
 using Waverless.Transport.Wires;
 

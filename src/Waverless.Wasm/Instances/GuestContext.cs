@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Wasm.Engine;
-using Waverless.Wasm.Loading;
 using Waverless.Wasm.Native;
 using Waverless.Wasm.Original;
 

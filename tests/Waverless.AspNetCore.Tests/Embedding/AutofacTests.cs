@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Autofac;
 using Autofac.Extensions.DependencyInjection;
 using Autofac.Features.ResolveAnything;

@@ -2,13 +2,11 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
-using Waverless.Cluster;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Runtime;
-using NodeRecord = Waverless.Cluster.Messages.Wire.NodeRecord;
 
 namespace Waverless.AspNetCore.Extending;
 

@@ -1,4 +1,3 @@
-using Waverless.Kv;
 using Waverless.Simulation;
 
 namespace Waverless.Lifecycles;

@@ -1,5 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
-
 namespace Waverless.EndToEnd.Endpoints;
 
 public sealed class UnreadBodyTests

@@ -1,7 +1,6 @@
 using System.Collections.ObjectModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Microsoft.Extensions.DependencyInjection;
 using Waverless.EndToEnd.Guides;
 using Waverless.Entities;
 using Waverless.Kv;

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Diagnostics;
 using Waverless.EndToEnd.Hosts;
 using Waverless.Kv;
 

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Cluster;
-using Waverless.Cluster.Leases;
 using Waverless.EntityFrameworkCore.Relational;
 using Waverless.EntityFrameworkCore.Support;
 using Waverless.Kv;

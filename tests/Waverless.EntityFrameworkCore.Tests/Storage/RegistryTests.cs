@@ -1,4 +1,3 @@
-using Waverless.Cluster;
 using Waverless.Cluster.Leases;
 using Waverless.EntityFrameworkCore.Support;
 using Waverless.Kv;

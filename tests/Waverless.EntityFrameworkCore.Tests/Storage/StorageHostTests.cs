@@ -1,14 +1,11 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Apps;
 using Waverless.EntityFrameworkCore.Relational;
 using Waverless.EntityFrameworkCore.Support;
-using Waverless.History;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Nodes;
 using Waverless.OutboxNode;
 using Waverless.Runtime;
 using Waverless.Workflows;

@@ -6,7 +6,6 @@ using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.History;
 using Waverless.Hosting.Api;
-using Waverless.Hosting.Health;
 using Waverless.Hosting.Support;
 using Waverless.Jobs;
 using Waverless.Kv;

@@ -1,5 +1,4 @@
 using System.Text;
-using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Workflows;

@@ -2,7 +2,6 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Entities;
 using Waverless.Jobs;
-using Waverless.Jobs.Methods;
 using Waverless.Kv;
 using Waverless.Outputs;
 using Waverless.Splitting;

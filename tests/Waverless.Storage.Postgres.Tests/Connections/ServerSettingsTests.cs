@@ -1,4 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
 using Waverless.Kv;
 
 namespace Waverless.Storage.Postgres.Connections;

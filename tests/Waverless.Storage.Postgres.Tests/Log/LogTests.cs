@@ -3,7 +3,6 @@ using Npgsql;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
-using Waverless.Storage.Postgres.Database;
 
 namespace Waverless.Storage.Postgres.Log;
 

@@ -1,5 +1,4 @@
 using Waverless.Kv;
-using Waverless.Maintenance;
 using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage.Engine;

@@ -2,7 +2,6 @@ using System.Buffers;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
-using Waverless.Shared;
 using Waverless.Storage.Logs;
 using Waverless.Testing.Contracts.Storage;
 

@@ -1,4 +1,3 @@
-using Waverless.Shared;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Native;
 

@@ -1,7 +1,6 @@
 using System.Buffers;
 using Waverless.Events;
 using Waverless.Kv;
-using Waverless.Shared;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;

@@ -5,7 +5,6 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Entities;
-using Waverless.Hosting;
 using Waverless.Kv;
 
 namespace Waverless.Testing.Values.GetOnly;

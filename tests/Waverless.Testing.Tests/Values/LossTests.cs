@@ -3,7 +3,6 @@ using System.Numerics;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Entities;
-using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Workflows;

@@ -5,7 +5,6 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Scorecard.Children;
 using Waverless.Kv;
-using Waverless.Runtime;
 using Waverless.Shared;
 
 namespace Scorecard.Rows.MariaDb;

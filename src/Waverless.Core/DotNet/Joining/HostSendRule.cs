@@ -1,4 +1,3 @@
-using Waverless.Apps;
 using Waverless.Sql;
 
 namespace Waverless.Runtime;

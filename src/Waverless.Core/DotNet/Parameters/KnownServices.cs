@@ -1,8 +1,5 @@
 using System.Collections;
-using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Apps;
 
 namespace Waverless.Runtime.Managed;
 

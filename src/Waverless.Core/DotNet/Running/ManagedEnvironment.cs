@@ -1,9 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Entities.Storing;
 using Waverless.Invocations;
-using Waverless.Kv;
 using Waverless.Runtime.Managed.Rules;
 
 namespace Waverless.Runtime.Managed;

@@ -3,7 +3,6 @@ using System.Collections.Concurrent;
 using Waverless.Apps;
 using Waverless.Kv;
 using Waverless.Tenancy;
-using Waverless.Transactions;
 
 namespace Waverless.Invocations.Idempotency;
 

@@ -1,5 +1,3 @@
-using Waverless.Invocations.Idempotency;
-
 namespace Waverless.Jobs;
 
 /// <summary>Limits of jobs.</summary>

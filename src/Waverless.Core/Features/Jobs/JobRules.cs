@@ -1,5 +1,4 @@
 using Waverless.Apps;
-using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;

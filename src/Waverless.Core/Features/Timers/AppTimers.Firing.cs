@@ -1,11 +1,9 @@
 using System.Buffers;
 using System.Text;
-using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Jobs.Methods;
 using Waverless.Kv;
-using Waverless.Tenancy;
 
 namespace Waverless.Timers;
 

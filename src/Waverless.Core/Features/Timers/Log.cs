@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Kv;
-using Waverless.Schedules;
 
 namespace Waverless.Timers;
 

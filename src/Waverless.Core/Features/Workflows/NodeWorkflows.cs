@@ -7,7 +7,6 @@ using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
-using Waverless.Serialization;
 using Waverless.Sql;
 using Waverless.Tenancy;
 using static Waverless.Workflows.WorkflowMessage;

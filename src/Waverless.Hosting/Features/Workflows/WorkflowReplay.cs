@@ -1,5 +1,4 @@
 using System.Text;
-using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;

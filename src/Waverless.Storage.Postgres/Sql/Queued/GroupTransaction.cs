@@ -3,7 +3,6 @@ using Npgsql;
 using Waverless.Cluster;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Postgres.Connections;
-using Waverless.Storage.Postgres.Log;
 
 namespace Waverless.Storage.Postgres.Sql;
 

@@ -1,5 +1,4 @@
 using Waverless.Wasm.Components.Model;
-using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Components.Interfaces;
 

@@ -5,7 +5,6 @@ using System.Security.Claims;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
-using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Nodes;
 using Waverless.Outputs;

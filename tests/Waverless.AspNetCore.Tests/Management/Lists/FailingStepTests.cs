@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
-using Waverless.Hosting.Views;
 using Waverless.Outputs;
 using Waverless.Runtime;
 using Waverless.Workflows;

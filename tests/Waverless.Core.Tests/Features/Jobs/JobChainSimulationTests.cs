@@ -1,6 +1,5 @@
 using System.Text;
 using Waverless.Apps;
-using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Jobs.Methods;
 using Waverless.Kv;

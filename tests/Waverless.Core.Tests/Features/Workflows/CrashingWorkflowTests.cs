@@ -1,5 +1,4 @@
 using Waverless.Invocations;
-using Waverless.Runtime.Managed;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 

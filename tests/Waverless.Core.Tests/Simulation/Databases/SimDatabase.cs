@@ -58,8 +58,6 @@ internal sealed class SimDatabase(SimLoop loop)
     /// <summary>Runs before a checkpoint is written, with its number of records.</summary>
     public Action<int>? BeforeCheckpoint { get; set; }
 
-    /// <summary>
-    /// Nodes that place shards as earlier releases do: they neither publish nor read details.
     /// <summary>Nodes whose renewals do not reach the database.</summary>
     public HashSet<uint> CannotRenew { get; } = [];
 

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Hosting;
 using Waverless.Kv;
 using Waverless.Outputs;
 using Waverless.Runtime;

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
 using Waverless.Testing.Workflows;
 using Waverless.Workflows;
 

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
-using Waverless.Hosting;
 using Waverless.Kv;
 using Waverless.Workflows;
 

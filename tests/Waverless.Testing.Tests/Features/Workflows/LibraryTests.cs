@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Microsoft.Extensions.DependencyInjection;
 using Waverless.Workflows;
 
 #pragma warning disable WVL024, WVL026, WVL028 // The workflows await code that the analyzer cannot follow.

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Hosting;
 using Waverless.Workflows;
 
 namespace Waverless.Testing.Workflows;

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Waverless.Diagnostics;
 using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Jobs;

@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Invocations;
-using Waverless.Shared;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Instances;
 

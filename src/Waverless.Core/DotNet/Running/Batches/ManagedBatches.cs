@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Invocations;
-using Waverless.Sql;
 
 namespace Waverless.Runtime.Managed;
 

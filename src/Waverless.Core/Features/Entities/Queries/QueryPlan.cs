@@ -1,6 +1,5 @@
 using System.Buffers.Text;
 using System.Collections.Immutable;
-using System.Text;
 using Waverless.Entities.Keys;
 using Waverless.Invocations;
 using Waverless.Kv;

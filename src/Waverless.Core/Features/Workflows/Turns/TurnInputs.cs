@@ -1,6 +1,4 @@
-using System.Text;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;

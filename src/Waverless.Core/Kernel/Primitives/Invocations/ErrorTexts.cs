@@ -1,5 +1,3 @@
-using Waverless.Apps;
-using Waverless.Invocations;
 using Waverless.Kv;
 
 namespace Waverless.Invocations;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;

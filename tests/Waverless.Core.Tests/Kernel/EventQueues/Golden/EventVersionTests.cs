@@ -1,6 +1,3 @@
-using Waverless.Invocations;
-using Waverless.Kv;
-
 namespace Waverless.Events;
 
 /// <summary>The golden files contain records as each release stores them. Never change their lines.</summary>

@@ -1,4 +1,3 @@
-using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Simulation;

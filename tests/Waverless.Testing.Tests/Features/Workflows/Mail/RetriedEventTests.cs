@@ -1,4 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
 using Waverless.Flow;
 using Waverless.Workflows;
 using static Waverless.Testing.Workflows.FlowHost;

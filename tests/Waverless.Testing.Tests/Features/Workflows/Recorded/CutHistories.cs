@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.IO.Compression;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Hosting;
 using Waverless.Kv;
 using Waverless.Workflows;
 

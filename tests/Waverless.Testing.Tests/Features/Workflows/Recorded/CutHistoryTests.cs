@@ -1,4 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
 using Waverless.Workflows;
 
 namespace Waverless.Testing.Workflows;

@@ -1,6 +1,5 @@
 using Waverless.Search;
 using Waverless.Simulation;
-using Waverless.Simulation.Clusters;
 using static Waverless.Workflows.WorkflowState;
 
 namespace Waverless.Workflows.Orders;

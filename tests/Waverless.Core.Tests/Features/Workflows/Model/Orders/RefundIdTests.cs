@@ -1,6 +1,5 @@
 using Waverless.Search;
 using Waverless.Simulation;
-using Waverless.Simulation.Clusters;
 
 namespace Waverless.Workflows.Orders;
 
