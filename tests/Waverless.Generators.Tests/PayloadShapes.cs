@@ -72,6 +72,16 @@ internal sealed class PayloadShapes(int seed)
         "private readonly {0} {2}; public {0} {1} => {2};",
     ];
 
+    /// <summary>Beside a constructor with parameters, a write refuses state in a get-only member.</summary>
+    private static readonly string[] DeclaredMembers =
+    [
+        "public {0} {1} {{ get; set; }}",
+        "public {0} {1} {{ get; init; }}",
+        "public {0} {1} {{ get; private set; }}",
+        "public {0} {1} {{ get; private init; }}",
+        "public {0} {1};",
+    ];
+
     private static readonly string[] Kinds = ["sealed class", "class", "record", "struct"];
 
     private readonly Random _random = new(seed);
@@ -127,7 +137,8 @@ internal sealed class PayloadShapes(int seed)
     {
         var kind = Kinds[_random.Next(Kinds.Length)];
         var isStruct = kind == "struct";
-        var (own, assignments) = Declare(number, _random.Next(2, 5));
+        var hasParameter = !isStruct && _random.Next(2) == 1;
+        var (own, assignments) = Declare(number, _random.Next(2, 5), hasParameter);
         var refusal = default(string);
         if (number % 3 == 2)
         {
@@ -139,11 +150,14 @@ internal sealed class PayloadShapes(int seed)
 
         Refusals.Add(refusal);
         var name = $"Shape{number}";
-        var (inherited, inheritedAssignments) = Declare(number, isStruct ? 0 : _random.Next(3));
-        var constructor =
-            isStruct || _random.Next(2) == 0
-                ? $"public {name}() {{ }}"
-                : $"public {name}(int first) {{ First = first; }}";
+        var (inherited, inheritedAssignments) = Declare(
+            number,
+            isStruct ? 0 : _random.Next(3),
+            hasParameter
+        );
+        var constructor = hasParameter
+            ? $"public {name}(int first) {{ First = first; }}"
+            : $"public {name}() {{ }}";
         return $$"""
             public abstract {{(kind == "record" ? kind : "class")}} Base{{number}}
             {
@@ -166,13 +180,18 @@ internal sealed class PayloadShapes(int seed)
             """;
     }
 
-    private (string Declarations, string Assignments) Declare(int shape, int count)
+    private (string Declarations, string Assignments) Declare(
+        int shape,
+        int count,
+        bool hasParameter
+    )
     {
+        var members = hasParameter ? DeclaredMembers : Members;
         var (declarations, assignments) = ("", "");
         for (var i = 0; i < count; i++)
         {
             // The number of values is no multiple of the number of members, so the pairs vary.
-            var member = Members[_members % Members.Length];
+            var member = members[_members % members.Length];
             var nested = _random.Next(shape + 1);
             var (type, value) =
                 _random.Next(6) == 0 && nested < shape && Refusals[nested] is null
