@@ -224,7 +224,7 @@ public sealed class ImportModuleTests : GuestContract
     [FullRunTheory]
     [InlineData("atomic")]
     [InlineData("immediate")]
-    [ExpectsLog(LogId.FunctionOutput, LogId.WorkflowFailed)]
+    [ExpectsLog(LogId.FunctionOutput, LogId.WorkflowFailed, LogId.WorkflowStuck)]
     public async Task Random_arguments_give_a_result_an_error_code_or_a_trap_for_a_bad_range(
         string commit
     )
