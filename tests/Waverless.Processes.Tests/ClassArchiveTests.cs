@@ -2,7 +2,11 @@ using Waverless.Processes.Support;
 
 namespace Waverless.Processes;
 
-/// <summary>The JVM stores the classes of a jar in an archive for later starts.</summary>
+/// <summary>
+/// The JVM stores the classes of a jar in an archive for later starts. It does so at a low priority,
+/// and gets almost no processor time beside other tests.
+/// </summary>
+[Alone]
 public sealed class ClassArchiveTests : IDisposable
 {
     private readonly string _data = Directory.CreateTempSubdirectory("waverless-kept-").FullName;
@@ -37,6 +41,7 @@ public sealed class ClassArchiveTests : IDisposable
         var idle = TimeSpan.FromMilliseconds(200);
         await using var node = await StartAsync(options => options.IdleTimeout = idle);
         await node.TextAsync("hello", "first");
+        await Eventually.HoldsAsync(() => Task.FromResult(IsSealed()));
         await Eventually.HoldsAsync(async () =>
         {
             // Waits until the process without an archive has ended.
