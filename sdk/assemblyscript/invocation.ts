@@ -75,7 +75,10 @@ export namespace request {
 
 /** The response. An invalid status or header fails the invocation. */
 export namespace response {
-  /** Sets the status, from 200 to 599, and the headers. The transaction commits with any status. */
+  /**
+   * Sets the status, from 200 to 599, and the headers. A status from 500, or from 400 for an event,
+   * discards the transaction, unless the response has the header `Waverless-Commit: true`.
+   */
   export function start(status: i32, headers: Pair[] = []): void {
     const fields = encodePairs(headers);
     must(raw.responseStart(status, fields, fields.byteLength));

@@ -36,8 +36,9 @@ export interface ResponseOptions {
 }
 
 /**
- * A response for an HTTP client. The transaction commits with any status. Other triggers get the body
- * only, and a status from 300 fails their invocation.
+ * A response for an HTTP client. A status from 500 discards the transaction, unless the response has
+ * the header `Waverless-Commit: true`. Other triggers get the body only, and a status from 300 fails
+ * their invocation. An event is not retried after a status from 400 to 499 other than 429.
  */
 export class Response {
   /** @param body A Reader or a generator is sent part by part. */

@@ -33,6 +33,15 @@ public static class WaverlessHttpResultExtensions
         return new CallResult<T>(call);
     }
 
+    /// <summary>Lets a function that returns this result commit its writes with any status.</summary>
+    /// <param name="result">The result, such as <c>Results.Problem()</c>.</param>
+    /// <remarks>An event then ends without a retry and without a dead letter.</remarks>
+    public static IResult WithCommit(this IResult result)
+    {
+        ArgumentNullException.ThrowIfNull(result);
+        return new CommittingResult(result);
+    }
+
     private sealed class CallResult<T>(FunctionCall<T> call) : IResult
     {
         public async Task ExecuteAsync(HttpContext httpContext)

@@ -36,7 +36,7 @@ public sealed class LateWorkTests(Databases databases)
                         "shop/f",
                         (string how, ShopDb db, CancellationToken ct) =>
                             WriteLateAsync(how, db, ct),
-                        f => f.OnMessage().Timeout(Limit).Retry(attempts: 1)
+                        f => f.OnMessage().Timeout(Limit).AcceptPartialWork().Retry(attempts: 1)
                     )
                     .AddWorkflow(
                         "shop/flow",
@@ -48,7 +48,8 @@ public sealed class LateWorkTests(Databases databases)
                                         how,
                                         flow.Services.GetRequiredService<ShopDb>(),
                                         ct
-                                    )
+                                    ),
+                                new StepOptions { AcceptPartialWork = true }
                             ),
                         f => f.Timeout(Limit).Retry(attempts: 1)
                     )

@@ -37,6 +37,9 @@ internal static class NodeFunctions
             .Add("get", GetAsync)
             .Add("set", SetAsync)
             .Add("set_in_batch", SetAsync)
+            .Add("answer", AnswerAsync)
+            .Add("answer_in_batch", AnswerAsync)
+            .Add("cgi", CgiAsync)
             .Add("scan", ScanAsync)
             .Add("copy", CopyAsync)
             .Add("delete", async (call, ct) => await call.DeleteAsync(call.Text, ct))
@@ -61,6 +64,25 @@ internal static class NodeFunctions
         call.Response.AddHeader("X-Reason", "sold out");
         var (query, headers) = (request.Query["q"], request.Headers["x-tenant"]);
         return $"{request.Method} {request.Path} {query} {headers}";
+    }
+
+    /// <summary>Writes a key, and responds with a status. A third word declares a commit.</summary>
+    private static async Task AnswerAsync(FunctionCall call, CancellationToken ct)
+    {
+        var words = call.Text.Split(' ');
+        await call.CommitAsync(new KvBatch().Set(words[0], "written"), ct);
+        call.Response.StatusCode = int.Parse(words[1], Invariant);
+        if (words.Length > 2)
+        {
+            call.Response.AddHeader("Waverless-Commit", "true");
+        }
+    }
+
+    private static async Task<string> CgiAsync(FunctionCall call, CancellationToken ct)
+    {
+        var words = call.Text.Split(' ');
+        await call.CommitAsync(new KvBatch().Set(words[0], "written"), ct);
+        return $"status: {words[1]} Why\r\n{(words.Length > 2 ? "waverless-commit: true\n" : "")}\nStatus: 200\n";
     }
 
     private static async Task CopyAsync(FunctionCall call, CancellationToken ct) =>

@@ -26,6 +26,7 @@ public sealed class AttributeMatrixTests
         ["Deletes('a', 'b')"] = "Deletes('a').Deletes('b')",
         ["Function(TimeoutMs = 7, Queue = 0, Body = 0)"] = "Timeout(Ms(7)).Queue(0).Body(0)",
         ["Function(Concurrency = 2, BacklogPerKey = 3)"] = "Concurrency(2).BacklogPerKey(3)",
+        ["Function(AcceptPartialWork = true)"] = "AcceptPartialWork()",
         ["Function(ValueAtEvent = true, Idempotent = true)"] = "ValueAtEvent().Idempotent()",
         ["Function(ContentType = 'a/b', FormerNames = ['g'])"] =
             "ContentType('a/b').FormerNames('g')",

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Diagnostics;
+using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Processes.Support;
 
@@ -41,6 +43,51 @@ public sealed class CallTests(FunctionsNode shared) : IClassFixture<FunctionsNod
     {
         await Node.TextAsync("enqueue", "tested/set item_m sent");
         await Eventually.HoldsAsync(async () => await Node.TextAsync("get", "item_m") == "sent");
+    }
+
+    [Theory]
+    [InlineData("404", "written")]
+    [InlineData("503", "none")]
+    [InlineData("503 commit", "written")]
+    public async Task A_server_error_commits_only_if_the_response_declares_it(
+        string answer,
+        string stored
+    )
+    {
+        foreach (var function in new[] { "answer", "cgi" })
+        {
+            var key = $"item_{function}-{answer.Replace(' ', '-')}";
+            var request = new InvocationRequest(
+                $"tested/{function}",
+                Payload.FromText($"{key} {answer}")
+            )
+            {
+                Trigger = function == "cgi" ? TriggerKind.Http : TriggerKind.Host,
+                HttpMethod = function == "cgi" ? "POST" : null,
+            };
+
+            Assert.Equal(answer[..3], $"{(await Node.CallAsync(request)).HttpStatus}");
+            Assert.Equal(stored, await Node.TextAsync("get", key));
+        }
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
+    public async Task An_error_status_fails_only_its_message_of_a_batch()
+    {
+        foreach (var message in new[] { "item_e1 200", "item_e2 404", "item_e3 503 commit" })
+        {
+            await Node.TextAsync("enqueue", $"tested/answer_in_batch {message}");
+        }
+
+        var letters = Node.Services.GetRequiredService<IDeadLetters>();
+        await Eventually.HoldsAsync(async () =>
+            (
+                await letters.ListAsync(new() { App = "tested", Function = "answer_in_batch" })
+            ).Letters
+                is [_]
+        );
+        Assert.Equal("item_e1=written,item_e3=written", await Node.TextAsync("scan", "item_e"));
     }
 
     [Fact]

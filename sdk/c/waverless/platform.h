@@ -29,7 +29,8 @@ static inline wv_bytes wv_header(wv_handle subject, wv_bytes name) {
   return value;
 }
 
-// Sets the status, from 200 to 599, and the headers. The transaction commits with any status.
+// Sets the status, from 200 to 599, and the headers. A status from 500, or from 400 for an event,
+// discards the transaction, unless the response has the header `Waverless-Commit: true`.
 WV_CHECKED wv_status wv_response_start(int32_t status, const wv_pair *headers, uint32_t count) {
   wv_bytes fields = wv_pairs_(headers, count);
   return wv_raw_response_start(status, WV_IN_(fields));

@@ -4,8 +4,9 @@ namespace Waverless.Functions;
 
 /// <summary>
 /// Status and headers of the HTTP response of a function. The function returns the body. With
-/// <c>commit: atomic</c>, the writes of the function are committed, whatever the status is. To
-/// discard them, throw an exception. Not thread-safe.
+/// <c>commit: atomic</c>, a status from 500 discards the function's writes. For an event, so does a
+/// status from 400, which also fails the event. The header <c>Waverless-Commit: true</c> keeps the
+/// writes. Not thread-safe.
 /// </summary>
 public sealed class FunctionResponse
 {

@@ -14,7 +14,8 @@ import (
 // Serve answers the current request with a handler, or with http.DefaultServeMux if the handler is
 // nil. The handler gets the path below the function. Other triggers appear as "POST /".
 //
-// The transaction commits with any status. To discard it, call waverless.Fail.
+// A status from 500, or from 400 for an event, discards the transaction, unless the response has
+// the header "Waverless-Commit: true".
 func Serve(handler http.Handler) {
 	if handler == nil {
 		handler = http.DefaultServeMux

@@ -75,7 +75,9 @@ class Call extends Platform {
 function toBody(result) {
   if (!(result instanceof Response)) return toBytes(result);
   if (result.status < 300) return toBytes(result.body);
-  throw new Error(`The function returned the status ${result.status}, which only an HTTP client can receive.`);
+  const isFinal = result.status >= 400 && result.status < 500 && result.status !== 429;
+  const message = `The function returned the status ${result.status}, which only an HTTP client can receive.`;
+  throw isFinal ? new PayloadError(message) : new Error(message);
 }
 
 export function app(functions) {

@@ -55,8 +55,9 @@ class Payload:
 class Response(Payload):
     """Response of a function with an HTTP status and headers.
 
-    `headers` is a mapping, or pairs if a name occurs several times. With `commit: atomic`, the
-    writes of the function are committed, whatever the status is. To discard them, raise an error.
+    `headers` is a mapping, or pairs if a name occurs several times. With `commit: atomic`, a
+    status from 500 discards the function's writes. For an event, so does a status from 400, which
+    also fails the event. The header `Waverless-Commit: true` keeps the writes.
     """
 
     __slots__ = ("headers", "status")

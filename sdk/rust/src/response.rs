@@ -6,7 +6,8 @@ use std::io::{self, Write};
 
 const RESPONSE: i32 = 2;
 
-/// Sets the status, from 200 to 599, and the headers. The transaction commits with any status.
+/// Sets the status, from 200 to 599, and the headers. A status from 500, or from 400 for an event,
+/// discards the transaction, unless the response has the header `Waverless-Commit: true`.
 pub fn start(status: u16, headers: &[(&str, &str)]) -> Result {
     let fields = headers.iter().fold(Fields::default(), |all, (name, value)| all.pair(name, value));
     done(import!(response_start(status.into(), [fields])))

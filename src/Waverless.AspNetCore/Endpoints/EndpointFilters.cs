@@ -136,7 +136,7 @@ internal sealed class EndpointFilters(
         var http = new DefaultHttpContext
         {
             RequestServices = function.Services,
-            RequestAborted = function.CancellationToken,
+            RequestAborted = function.NodeToken,
         };
         http.User = function.User ?? http.User;
         http.Request.Path = $"/{function.Address}";

@@ -218,11 +218,8 @@ internal sealed class FilteredCall(
             return new(failed.Status, failed.Error ?? $"{failed.Status}");
         }
 
-        // A rejection must neither complete an event without a trace, nor use up an idempotency key.
-        var isFinal =
-            call.Participant is not null
-            || (call.IsEventTriggered && JobTag.Of(call.Event) is null);
-        return code is null && result.HttpStatus >= 400 && isFinal
+        // A rejection must not use up an idempotency key.
+        return code is null && result.IsErrorResponse && call.Participant is not null
             ? new(
                 InvocationStatus.BadPayload,
                 $"A filter of '{call.Address}' responded with status {result.HttpStatus}."

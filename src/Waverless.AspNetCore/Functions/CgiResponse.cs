@@ -18,7 +18,7 @@ internal sealed class CgiResponse(AppBoundary? boundary)
     private const string Expected =
         "expected headers such as 'Content-Type: text/html', an empty line and the body";
 
-    /// <summary>Headers that only the server sets. Values from the function are ignored.</summary>
+    /// <summary>Headers of the function that are not sent to the client.</summary>
     private static readonly string[] Framing =
     [
         "Connection",
@@ -26,6 +26,7 @@ internal sealed class CgiResponse(AppBoundary? boundary)
         "Keep-Alive",
         "Transfer-Encoding",
         "Upgrade",
+        ResponseHead.CommitHeader,
     ];
 
     /// <summary>Marks the requests to apps that may set any header.</summary>

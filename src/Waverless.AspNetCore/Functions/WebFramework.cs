@@ -32,7 +32,7 @@ internal sealed class WebFramework : IWebFramework
     /// </summary>
     public async ValueTask<InvocationResult> RunAsync(FunctionContext context, object result)
     {
-        var ct = context.CancellationToken;
+        var ct = context.NodeToken;
         var inner = (result as INestedHttpResult)?.Result ?? result;
         var http = new DefaultHttpContext
         {
@@ -72,7 +72,7 @@ internal sealed class WebFramework : IWebFramework
         await ((IResult)result).ExecuteAsync(http);
         await response.BodyWriter.FlushAsync(ct);
         await body.CompleteAsync();
-        return body.Result;
+        return result is CommittingResult ? body.Result.WithCommit() : body.Result;
     }
 
     public JsonSerializerOptions? JsonOptionsOf(IServiceProvider services) =>

@@ -270,7 +270,7 @@ internal sealed class ContextDatabase(
         CallerContext.Leave();
         using var late = BoundLateWait();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(
-            late?.Token ?? Context.CancellationToken,
+            late?.Token ?? Context.NodeToken,
             ct
         );
 

@@ -70,7 +70,12 @@ internal sealed class RowInbox(
         }
 
         rest.Host.Join(new SettledRows(this, found.Receipt), () => default);
-        return found.Response.ToResult(0);
+
+        // The rows have committed, so an error status cannot roll the run back.
+        var first = found.Response.ToResult(0);
+        return first.IsServerError || (first.IsErrorResponse && call.IsEventTriggered)
+            ? first.WithCommit()
+            : first;
     }
 
     public async ValueTask<StepReceipt?> FindAsync(

@@ -28,6 +28,17 @@ internal static class BatchRun
         foreach (var item in call.BeginEvents())
         {
             var result = await run.CallAsync(connection, item, ct);
+            if (result.IsCompleted && call.Batch.Events.Count == 1)
+            {
+                // A job runs in a batch of its own, and stores its response.
+                return result;
+            }
+
+            if (result.IsErrorResponse)
+            {
+                result = ErrorResponses.ToFailure(call, result);
+            }
+
             if (result.Status is InvocationStatus.Failed or InvocationStatus.BadPayload)
             {
                 call.Batch.HasBadPayload |= result.Status == InvocationStatus.BadPayload;

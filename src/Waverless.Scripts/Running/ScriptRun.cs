@@ -42,6 +42,11 @@ internal sealed class ScriptRun(
         foreach (var item in call.BeginEvents())
         {
             last = await RunAsync(item);
+            if (last.IsErrorResponse && batch.Events.Count > 1)
+            {
+                last = ErrorResponses.ToFailure(call, last);
+            }
+
             if (last.Status == InvocationStatus.Throttled)
             {
                 batch.RetryRestLater(last);

@@ -304,7 +304,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database) : RunDataba
         {
             using var late = BoundLateWait();
             using var either = CancellationTokenSource.CreateLinkedTokenSource(
-                _hasEnded ? default : late?.Token ?? context.CancellationToken,
+                _hasEnded ? default : late?.Token ?? context.NodeToken,
                 ct
             );
             slot = await OpenAsync(connection, either.Token).ConfigureAwait(false);

@@ -33,6 +33,9 @@ internal sealed class GuestResponse : IGuestState
     private bool _isHeadFinal;
     private bool _isBodyFinal;
 
+    // The error status in CGI headers that were sent, and are therefore not part of the result.
+    private ResponseHead? _cgiError;
+
     // Whether the guest can wait without its thread.
     private bool _isStepped;
 
@@ -242,6 +245,7 @@ internal sealed class GuestResponse : IGuestState
         (_guest, _stream, _sentBytes, _delayedSince) = (null, null, 0, 0);
         (_isHeadFinal, _isBodyFinal, _possibleHead) = (false, false, []);
         _isStepped = false;
+        _cgiError = null;
     }
 
     private int Room() => Math.Max(0, UnsentBytesMax - Unsent.Length);
@@ -324,6 +328,11 @@ internal sealed class GuestResponse : IGuestState
                 throw WrongLength($"at least {_sentBytes}");
             }
 
+            if (isFirst && Trigger is { IsCgi: true })
+            {
+                _cgiError = HeaderRules.FindCgiError(Unsent.Written);
+            }
+
             EndHead();
             _stream ??= new ResponseStream(Guest);
             _stream.Send(
@@ -364,7 +373,7 @@ internal sealed class GuestResponse : IGuestState
 
         return InvocationResult.Completed(body, _head.ContentType) with
         {
-            Head = _head.Build(isOmitted ? DeclaredLength : null),
+            Head = _cgiError ?? _head.Build(isOmitted ? DeclaredLength : null),
         };
     }
 

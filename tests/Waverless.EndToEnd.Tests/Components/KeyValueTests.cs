@@ -67,10 +67,10 @@ public abstract class KeyValueTests(ComponentNode fixture)
 
     [Theory]
     [InlineData("404", "written")]
-    [InlineData("503", "written")]
+    [InlineData("503", null)]
     [InlineData("500", null)]
     [InlineData("500s", null)]
-    public async Task Only_the_status_500_undoes_the_writes_and_the_client_gets_the_page(
+    public async Task Only_a_server_error_undoes_the_writes_and_the_client_gets_the_page(
         string status,
         string? stored
     )

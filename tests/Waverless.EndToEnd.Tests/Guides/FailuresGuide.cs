@@ -70,7 +70,11 @@ public sealed class FailuresGuide
             waverless.AddFunction(
                 "shop/pay",
                 PayAsync,
-                f => f.OnSet("pay_{}").Writes("state_{}").Timeout(TimeSpan.FromMilliseconds(50))
+                f =>
+                    f.OnSet("pay_{}")
+                        .Writes("state_{}")
+                        .Timeout(TimeSpan.FromMilliseconds(50))
+                        .AcceptPartialWork()
             )
         );
         await host.Store("shop").SetTextAsync("pay_1", "");

@@ -23,10 +23,13 @@ public sealed class FunctionsNode : IAsyncLifetime
           scan: {rpc: , kvs: {"item_{}": [get]}}
           set: {rpc: , messages: , kvs: {"item_{}": [set]}}
           set_in_batch: {messages: , batch: {events: 3, within: 1m}, kvs: {"item_{}": [set]}}
+          answer: {rpc: , kvs: {"item_{}": [set]}}
+          answer_in_batch: {messages: , batch: {events: 3, within: 1m}, kvs: {"item_{}": [set]}}
+          cgi: {http.post: {answer: cgi}, kvs: {"item_{}": [set]}}
           delete: {rpc: , kvs: {"item_{}": [delete]}}
           condition: {rpc: , kvs: {"once_{}": [set, get], "once_{}_never": [get]}}
           lock: {rpc: , kvs: {"count_{}": [set, get]}}
-          enqueue: {rpc: , sends: [tested/set, tested/set_in_batch]}
+          enqueue: {rpc: , sends: [tested/set, tested/set_in_batch, tested/answer_in_batch]}
           on_set: {condition: {kv_set: 0}, kvs: {"item_{}": [get], "seen_item_{}": [set]}}
         env: {GREETING: hello}
         """;

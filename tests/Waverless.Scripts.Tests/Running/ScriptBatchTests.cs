@@ -12,6 +12,7 @@ public sealed class ScriptBatchTests
             if (act == 0) throw new Error("declined");
             else if (act == 1) await send("mail", `${n} saw ${await call("peek", n)}`);
             else if (act == 2) await store.set("watched/1", n);
+            else if (act == 3) return new Response(null, { status: n % 2 ? 404 : 503 });
             else await store.set("sum", ((await store.get("sum")) ?? 0) + n);
           }
         }
@@ -36,6 +37,59 @@ public sealed class ScriptBatchTests
         );
 
         Assert.Equal(await RunAsync(host, "single", 1), await RunAsync(host, "batch", 32));
+    }
+
+    [FullRunTheory]
+    [InlineData(1)]
+    [InlineData(32)]
+    [ExpectsLog(Faults.Functions)]
+    public async Task An_error_status_fails_its_event_unless_the_response_commits(int events)
+    {
+        const string Answer = """
+            export async function work({ n, status, headers }, { store }) {
+              await store.set(`k/${n}`, n);
+              return new Response(null, { status, headers });
+            }
+            """;
+        var manifest = $$$"""
+            fns:
+              work: {messages: , batch: {events: {{{events}}}, within: 100ms}, kvs: {"k/{}": [set]}}
+            """;
+        await using var host = await WaverlessTestHost.StartAsync(
+            w => w.AddScripts(scripts => scripts.AddJavaScript()),
+            Ct
+        );
+        await host.Apps.DeployAsync(
+            "app",
+            Script.JavaScript(Answer).WithManifest(manifest),
+            ct: Ct
+        );
+        var commit = new Dictionary<string, string> { ["Waverless-Commit"] = "true" };
+        var batch = new KvBatch()
+            .EnqueueJson("work", new { n = 1, status = 200 })
+            .EnqueueJson("work", new { n = 2, status = 404 })
+            .EnqueueJson(
+                "work",
+                new
+                {
+                    n = 3,
+                    status = 503,
+                    headers = commit,
+                }
+            );
+
+        await host.Store("app").CommitAsync(batch, Ct).EnsureCommittedAsync();
+
+        var failed = await Assert.ThrowsAsync<FailedEventsException>(() =>
+            host.AdvanceAsync(TimeSpan.FromSeconds(1), Ct)
+        );
+        Assert.Contains(
+            "status 404",
+            Assert.Single(failed.DeadLetters).Record.LastError,
+            StringComparison.Ordinal
+        );
+        var keys = await host.Store("app").ScanAsync(KvRange.Prefix("k/"), Ct);
+        Assert.Equal(["k/1", "k/3"], keys.Entries.Select(entry => $"{entry.Key}"));
     }
 
     private static async Task<List<string>> RunAsync(WaverlessTestHost host, string app, int events)

@@ -37,8 +37,8 @@ public interface FunctionContext {
     }
 
     /**
-     * Sets the status of the HTTP response. With {@code commit: atomic}, the writes of the function
-     * are committed, whatever the status is. To discard them, throw an exception.
+     * Sets the status of the HTTP response. A status from 500, or from 400 for an event, discards
+     * atomic writes, unless the response has the header {@code Waverless-Commit: true}.
      *
      * @param status status from 200 to 599. Default: 200
      */

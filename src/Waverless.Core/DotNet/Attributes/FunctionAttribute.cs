@@ -98,6 +98,10 @@ public sealed class FunctionAttribute(string? name = null) : Attribute, IFunctio
     /// <value>Default: false. The function reads the current value.</value>
     public bool ValueAtEvent { get; set; }
 
+    /// <summary>Whether a run succeeds if it returns after its timeout has cancelled its token.</summary>
+    /// <value>Default: false. Such a run fails as timed out.</value>
+    public bool AcceptPartialWork { get; set; }
+
     /// <summary>Determines when the function's writes are committed.</summary>
     /// <value>Default: atomic. All writes are committed when the function returns.</value>
     public CommitMode Commit
@@ -164,6 +168,11 @@ public sealed class FunctionAttribute(string? name = null) : Attribute, IFunctio
         if (ValueAtEvent)
         {
             f.ValueAtEvent();
+        }
+
+        if (AcceptPartialWork)
+        {
+            f.AcceptPartialWork();
         }
     }
 }

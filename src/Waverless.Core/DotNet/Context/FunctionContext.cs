@@ -149,14 +149,16 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
     /// node stops. The function can still read and write for at least one second after the
     /// deadline. Do not use the token after the function has returned.
     /// </summary>
+    /// <remarks>
+    /// A run that has read the token, and returns after the timeout has cancelled it, fails unless the
+    /// function declares <see cref="FunctionBuilder.AcceptPartialWork"/>.
+    /// </remarks>
     public CancellationToken CancellationToken
     {
         get
         {
-            _resources.ObservesCancellation = true;
-            return _gate.IsClosed
-                ? new CancellationToken(canceled: true)
-                : _resources.InterruptToken;
+            _resources.HasGivenToken = true;
+            return NodeToken;
         }
     }
 
@@ -170,6 +172,18 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
     /// have no authenticated identity.
     /// </value>
     public ClaimsPrincipal? User => Values?.User;
+
+    /// <summary><see cref="CancellationToken"/> for the node's operations, which throw at it.</summary>
+    internal CancellationToken NodeToken
+    {
+        get
+        {
+            _resources.ObservesCancellation = true;
+            return _gate.IsClosed
+                ? new CancellationToken(canceled: true)
+                : _resources.InterruptToken;
+        }
+    }
 
     internal Invocation Call => _resources.Call;
 

@@ -52,7 +52,7 @@ public static class FunctionContextBlobExtensions
         ArgumentNullException.ThrowIfNull(content);
         await using var writer = await context.OpenBlobWriteAsync(key);
         (writer.ContentType, writer.FileName) = (contentType, fileName);
-        var blob = await writer.CompleteAsync(content, context.CancellationToken);
+        var blob = await writer.CompleteAsync(content, context.NodeToken);
         await context.CommitAsync(new KvBatch().SetBlob(blob));
     }
 }

@@ -63,7 +63,6 @@ public static class FunctionContextEventExtensions
                     && context.Resources.NeedsSave
                 )
                 {
-                    batch.HasSaved = true;
                     await context.Resources.SaveAsync();
                 }
             }

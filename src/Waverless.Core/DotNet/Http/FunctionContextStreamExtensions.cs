@@ -46,7 +46,7 @@ public static class FunctionContextStreamExtensions
         ArgumentNullException.ThrowIfNull(context);
         await using var source = content ?? Stream.Null;
         await using var body = new ResponseBody(context, "application/octet-stream");
-        await source.CopyToAsync(body, context.CancellationToken);
+        await source.CopyToAsync(body, context.NodeToken);
         return body.Result;
     }
 
@@ -120,7 +120,7 @@ public static class FunctionContextStreamExtensions
     internal static async ValueTask<ResponseBody> OpenEventsAsync(FunctionContext context)
     {
         var body = new ResponseBody(context, "text/event-stream");
-        await body.WriteAsync(ReadOnlyMemory<byte>.Empty, context.CancellationToken);
+        await body.WriteAsync(ReadOnlyMemory<byte>.Empty, context.NodeToken);
         return body;
     }
 }

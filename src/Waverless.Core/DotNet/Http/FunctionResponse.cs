@@ -16,8 +16,8 @@ namespace Waverless.Functions;
 /// A response with a status and headers. Functions return it instead of a value. Immutable.
 /// </summary>
 /// <remarks>
-/// The function's writes are committed, whatever the status is. To discard them, throw an exception
-/// or return <see cref="InvocationResult.Fail(InvocationStatus, string)"/>.
+/// A status of 500 or higher discards the function's writes. For an event, so does a status of 400 or
+/// higher, which also fails the event. <see cref="WithCommit"/> keeps the writes.
 /// </remarks>
 public sealed class FunctionResponse
 {
@@ -173,6 +173,10 @@ public sealed class FunctionResponse
         CheckText(value);
         return new(this, _headers.Add(KeyValuePair.Create(name, value)));
     }
+
+    /// <summary>Returns a copy of this response that commits the run's writes with any status.</summary>
+    /// <remarks>An event then ends without a retry and without a dead letter.</remarks>
+    public FunctionResponse WithCommit() => WithHeader(ResponseHead.CommitHeader, "true");
 
     /// <summary>Creates the result of the invocation.</summary>
     /// <param name="context">Context of the function.</param>

@@ -121,7 +121,7 @@ internal sealed class ResponseBody(FunctionContext context, string? contentType)
 
     private void Collect(ReadOnlySpan<byte> part)
     {
-        context.CancellationToken.ThrowIfCancellationRequested();
+        context.NodeToken.ThrowIfCancellationRequested();
         if (Describe is null && part.Length > CollectedBytesMax - _collected.WrittenCount)
         {
             throw new InvocationRefusedException(

@@ -217,6 +217,12 @@ public sealed class FunctionBuilder
     /// <param name="timeout">Duration from 1 ms to 24 hours. Default: 30 seconds.</param>
     public FunctionBuilder Timeout(TimeSpan timeout) => With(Editor.SetTimeout(timeout));
 
+    /// <summary>
+    /// Lets a run succeed and commit if it returns after its timeout has cancelled its token, for example
+    /// in a loop that saves its cursor. Otherwise, such a run fails as timed out.
+    /// </summary>
+    public FunctionBuilder AcceptPartialWork() => With(Declared with { AcceptsPartialWork = true });
+
     /// <summary>Sets the maximum number of concurrent invocations.</summary>
     /// <param name="invocations">Number from 1 to 65,536. Default: 256.</param>
     public FunctionBuilder Concurrency(int invocations) => With(Editor.SetConcurrency(invocations));

@@ -30,6 +30,9 @@ internal sealed record FunctionDeclaration(
     /// <inheritdoc cref="ManagedFunction.IgnoresPayload"/>
     public bool IgnoresPayload { get; init; }
 
+    /// <inheritdoc cref="ManagedFunction.AcceptsPartialWork"/>
+    public bool AcceptsPartialWork { get; init; }
+
     /// <inheritdoc cref="ManagedFunction.CanDeferCall"/>
     public bool CanDeferCall { get; init; }
 
@@ -117,6 +120,13 @@ internal sealed record FunctionDeclaration(
             throw new ManifestEditor(Address, Manifest).Invalid($"{error}; expected {expected}.");
         }
 
+        if (AcceptsPartialWork && Manifest.IsWorkflow)
+        {
+            throw new ManifestEditor(Address, Manifest).Invalid(
+                "It is a workflow with AcceptPartialWork; expected that setting in the StepOptions of a step."
+            );
+        }
+
         var hasNoTrigger =
             Manifest
             is { Http: [], Triggers: [], Timer: null, DeadLettersOf: null }
@@ -174,6 +184,7 @@ internal sealed record FunctionDeclaration(
             Endpoint = Partition?.MarkCopies(Endpoint) ?? Endpoint,
             Json = Json,
             CanDeferCall = CanDeferCall,
+            AcceptsPartialWork = AcceptsPartialWork,
             FindMethod = FindMethod,
             IgnoresPayload = IgnoresPayload,
             BindKey = Partition is null

@@ -29,6 +29,9 @@ internal sealed record ManagedFunction(
     /// <summary>Whether the signature shows that the function cannot read its payload.</summary>
     public bool IgnoresPayload { get; init; }
 
+    /// <summary>Whether a run succeeds if it returns after its timeout has cancelled its token.</summary>
+    public bool AcceptsPartialWork { get; init; }
+
     /// <summary>Whether the handler can bind the arguments without calling the function.</summary>
     public bool CanDeferCall { get; init; }
 

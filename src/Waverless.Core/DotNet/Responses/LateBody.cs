@@ -44,7 +44,7 @@ internal static class LateBody
     )
     {
         await using var body = new ResponseBody(context, null) { HeldBytesMax = long.MaxValue };
-        await JsonSerializer.SerializeAsync(body, value, type, context.CancellationToken);
+        await JsonSerializer.SerializeAsync(body, value, type, context.NodeToken);
         return body.Result.Body;
     }
 
@@ -65,7 +65,7 @@ internal static class LateBody
             }
 
             await using var body = new ResponseBody(context, null);
-            await blob.CopyToAsync(body, ct: context.CancellationToken);
+            await blob.CopyToAsync(body, ct: context.NodeToken);
             return result with
             {
                 Body = body.Result.Body,

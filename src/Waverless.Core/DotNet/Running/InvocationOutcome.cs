@@ -25,6 +25,28 @@ internal static class InvocationOutcome
         return caller.IsCancellationRequested ? Cancelled(call) : null;
     }
 
+    /// <summary>Returns a timeout for code that may have stopped early because of its token.</summary>
+    /// <remarks>Only the first call for a run decides, because the code's work ends there.</remarks>
+    public static InvocationResult OfReturn(in InvocationResult result, FunctionContext context)
+    {
+        ref var resources = ref context.Resources;
+        if (resources.AcceptsTimeout)
+        {
+            return result;
+        }
+
+        resources.AcceptsTimeout = true;
+        var isCutShort = resources.HasGivenToken && resources.DeadlineFired && resources.IsLate;
+        return isCutShort && result is { IsCompleted: true, IsServerError: false }
+            ? InvocationResult.Fail(
+                InvocationStatus.TimedOut,
+                $"'{context.Address}' returned after its timeout of {context.Call.Function.Limits.Timeout} "
+                    + "had cancelled its token, so its work may be incomplete. Raise the timeout, or declare "
+                    + "AcceptPartialWork if the function saves where it has stopped."
+            )
+            : result;
+    }
+
     /// <summary>Adds a late body, unless the function has returned another result.</summary>
     public static ValueTask<InvocationResult> CompleteAsync(
         FunctionContext context,

@@ -112,6 +112,10 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             Placeholders = function?.Placeholders ?? KeyPlaceholders.None,
             Inputs = function?.Inputs,
         };
+
+        // The steps of a workflow are judged one by one.
+        context.Resources.AcceptsTimeout =
+            function is { AcceptsPartialWork: true } || call.Function.IsWorkflow;
         using var held = HeldLimits.Enter(call.Function.LimitedBy);
         LoggerCapture.Begin(host);
         (host as INodeHost)?.ObserveStores();
@@ -184,7 +188,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             {
                 if (pending.IsCompleted)
                 {
-                    result = await pending;
+                    result = InvocationOutcome.OfReturn(await pending, context);
                 }
                 else
                 {
@@ -199,7 +203,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
                         && await ShouldAbandonAsync(running, context, ct);
                     leftBehind = isLeft ? running : null;
                     result = leftBehind is null
-                        ? await running
+                        ? InvocationOutcome.OfReturn(await running, context)
                         : InvocationOutcome.OfToken(environment, call, ct);
                 }
 
@@ -291,11 +295,11 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         FunctionContext context
     )
     {
-        var result = await running;
+        var result = InvocationOutcome.OfReturn(await running, context);
         if (result.IsCompleted && !context.Gate.IsClosed && context.Resources.NeedsSave)
         {
             context.Call.Batch?.EndEvents();
-            await context.Resources.SaveAsync(isError: result.HttpStatus >= 400);
+            await context.Resources.SaveAsync(isError: result.IsErrorResponse);
         }
 
         return result;

@@ -106,11 +106,7 @@ internal sealed class DatabaseCommit(
                 return await FindConflictAsync(result) ?? await final.FinishAsync(result);
             }
 
-            if (
-                shared.Failure is { IsRequested: true }
-                && result.HttpStatus >= 400
-                && !run.Call.IsEventTriggered
-            )
+            if (shared.Failure is { IsRequested: true } && result.IsErrorResponse)
             {
                 if (await FindConflictAsync(result) is { } outdated)
                 {

@@ -40,7 +40,7 @@ public static class FunctionContextWorkflowExtensions
             function,
             WriteInput(context, function, input, type),
             options,
-            () => context.CancellationToken
+            () => context.NodeToken
         );
         return StartAsync(context, batch, adding);
     }
@@ -147,7 +147,7 @@ public static class FunctionContextWorkflowExtensions
                 WriteInput(context, function, input, inputType),
                 WorkflowMessage.Event(function, id, name, json),
                 options,
-                () => context.CancellationToken
+                () => context.NodeToken
             )
         );
         await CommitAsync(context, batch);
@@ -223,7 +223,7 @@ public static class FunctionContextWorkflowExtensions
     {
         var sender = new WorkflowSender(context.Host, context.Call);
         var batch = new KvBatch();
-        batch.Add(await sender.AddressAsync(message, () => context.CancellationToken));
+        batch.Add(await sender.AddressAsync(message, () => context.NodeToken));
         await CommitAsync(context, batch);
     }
 

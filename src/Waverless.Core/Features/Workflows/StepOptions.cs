@@ -21,6 +21,13 @@ public sealed record StepOptions
     public bool Interruptible { get; init; }
 
     /// <summary>
+    /// Whether the step succeeds if it returns after the function's timeout has cancelled its token, for
+    /// example with the cursor of a loop. Cannot be combined with <see cref="Timeout"/>.
+    /// </summary>
+    /// <value>Default: false. Such an attempt fails as timed out.</value>
+    public bool AcceptPartialWork { get; init; }
+
+    /// <summary>
     /// Named limits of the host against which each attempt counts. A step that waits for a limit uses
     /// neither an attempt nor its timeout.
     /// </summary>

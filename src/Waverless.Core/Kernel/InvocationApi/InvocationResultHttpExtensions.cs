@@ -35,6 +35,17 @@ public static class InvocationResultHttpExtensions
             };
     }
 
+    /// <summary>Returns a copy of a response whose run commits although its status is an error.</summary>
+    /// <param name="result">A response with a status. Other results are returned unchanged.</param>
+    /// <remarks>An event then ends without a retry and without a dead letter.</remarks>
+    public static InvocationResult WithCommit(this InvocationResult result) =>
+        result is { IsCompleted: true, Head: { } head }
+            ? result with
+            {
+                Head = head.WithCommit(),
+            }
+            : result;
+
     // The result of a nested call can name a blob as its body, and its sensitive fields.
     private static IEnumerable<KeyValuePair<string, string>> OwnHeaders(
         in InvocationResult result

@@ -27,7 +27,7 @@ internal static class HostCalls
     {
         context.Resources.DemandCarriedUnchanged();
         using var linked = ct.CanBeCanceled
-            ? CancellationTokenSource.CreateLinkedTokenSource(ct, context.CancellationToken)
+            ? CancellationTokenSource.CreateLinkedTokenSource(ct, context.NodeToken)
             : null;
         await context.BeginConcurrentAsync();
         try
@@ -188,10 +188,10 @@ internal static class HostCalls
         {
             if (context.Host is INodeHost node)
             {
-                await node.ConfirmAsync(context.CancellationToken);
+                await node.ConfirmAsync(context.NodeToken);
             }
 
-            return await operation(context.CancellationToken);
+            return await operation(context.NodeToken);
         }
         finally
         {

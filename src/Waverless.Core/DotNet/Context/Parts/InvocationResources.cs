@@ -51,6 +51,12 @@ internal struct InvocationResources(
     /// </summary>
     public bool ObservesCancellation { get; set; }
 
+    /// <summary>Whether the user's code has the token, and can therefore end its work early.</summary>
+    public bool HasGivenToken { get; set; }
+
+    /// <summary>Whether the function's code has returned, or declares that partial work counts.</summary>
+    public bool AcceptsTimeout { get; set; }
+
     /// <summary>Whether an injected service may have made a change through the context.</summary>
     public bool IsJoined { get; set; }
 

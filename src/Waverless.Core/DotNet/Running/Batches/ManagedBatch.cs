@@ -5,7 +5,7 @@ using Waverless.Sql;
 
 namespace Waverless.Runtime;
 
-/// <summary>Calls a .NET function for a whole batch, or for each event in a shared transaction.</summary>
+/// <summary>Calls a .NET function for each event of a batch, in a shared transaction.</summary>
 /// <param name="rest">Runs the middleware and the function, with a new context, scope and save.</param>
 /// <param name="ct">Cancels the run.</param>
 internal sealed class ManagedBatch(RunChain rest, CancellationToken ct)
@@ -30,19 +30,6 @@ internal sealed class ManagedBatch(RunChain rest, CancellationToken ct)
         KeepFirstUnlessShared();
         _batch.BeginOnly(0);
         return await RunRestAsync(await rest.InvokeAsync(ct));
-    }
-
-    /// <summary>Calls the function once for all events.</summary>
-    public async ValueTask<InvocationResult> RunWholeAsync()
-    {
-        var result = await rest.InvokeAsync(ct);
-        if (_batch.HasSaved && result.HttpStatus >= 400)
-        {
-            // An error status abandons the changes that the function has not saved itself.
-            _batch.TrySplit();
-        }
-
-        return result;
     }
 
     /// <summary>Lets the later events run alone if they cannot share the commit of the first.</summary>
@@ -81,7 +68,12 @@ internal sealed class ManagedBatch(RunChain rest, CancellationToken ct)
                 _batch.TrySplit();
             }
 
-            if (!result.IsCompleted || _batch.IsSplit || FindNext(index) is not { } next)
+            if (
+                !result.IsCompleted
+                || result.IsErrorResponse
+                || _batch.IsSplit
+                || FindNext(index) is not { } next
+            )
             {
                 break;
             }

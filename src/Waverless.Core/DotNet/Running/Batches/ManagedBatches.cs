@@ -15,9 +15,8 @@ internal sealed class ManagedBatches : IRunInterceptor
             return rest.InvokeAsync(ct);
         }
 
-        var calls = new ManagedBatch(rest, ct);
         return app.FunctionOf(rest.Run.Call) is { TakesOneEvent: false, TakesEventList: true }
-            ? calls.RunWholeAsync()
-            : calls.RunEachAsync();
+            ? rest.InvokeAsync(ct)
+            : new ManagedBatch(rest, ct).RunEachAsync();
     }
 }

@@ -77,6 +77,9 @@ internal sealed class InvocationJob(InvocationRun run, JobRuns jobs, JobRecords 
         );
     }
 
+    public InvocationResult KeepAfterRollback(in InvocationResult response) =>
+        Ended is null ? response : HideIfSecret(response);
+
     /// <summary>
     /// Marks a whole result as sensitive if it repeats a sensitive input outside the marked fields. The
     /// input is no longer known when an operator reads the result. A script's result also names the fields

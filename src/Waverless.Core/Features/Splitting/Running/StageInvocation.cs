@@ -63,10 +63,8 @@ internal sealed class StageInvocation(InvocationHost host, StageTask task, Cance
     {
         if (result.HttpStatus >= 400)
         {
-            return InvocationResult.Fail(
-                InvocationStatus.Failed,
-                $"The function responded with status {result.HttpStatus}."
-            );
+            // The run needs the output of each task, so an error cannot commit.
+            return ErrorResponses.ToFailure(host.Run.Call, result);
         }
 
         var response = BodyOf(result);

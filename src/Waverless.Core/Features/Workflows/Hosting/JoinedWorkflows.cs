@@ -47,7 +47,7 @@ internal sealed class JoinedWorkflows(
             function,
             input.ToArray(),
             options,
-            () => run.CancellationToken
+            () => run.NodeToken
         );
         await SendAsync(run, address.App, batch, ct);
         return id;
@@ -88,7 +88,7 @@ internal sealed class JoinedWorkflows(
                     input.ToArray(),
                     raised,
                     options,
-                    () => run.CancellationToken
+                    () => run.NodeToken
                 )
             );
         }
@@ -247,7 +247,7 @@ internal sealed class JoinedWorkflows(
                 ? message
                 : await new WorkflowSender(run.Host, run.Call).AddressAsync(
                     message,
-                    () => run.CancellationToken,
+                    () => run.NodeToken,
                     workflow
                 )
         );

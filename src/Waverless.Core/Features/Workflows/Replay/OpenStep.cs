@@ -46,6 +46,9 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Maximum duration of an attempt. Null for the timeout of the function.</summary>
     public TimeSpan? Timeout { get; init; }
 
+    /// <summary>Whether the code takes a token, and its result does not count after a timeout.</summary>
+    public bool MustEndInTime { get; init; }
+
     public ImmutableArray<LimitUse> Limits { get; set; } = [];
 
     /// <summary>The user's delegate. Null after its attributes were read, which a replay omits.</summary>

@@ -253,6 +253,16 @@ internal sealed class StepRunner(
             }
 
             var result = await RunCodeAsync(step, scope, attempt, usesSql);
+            if (
+                step.MustEndInTime
+                && scope.Unsent is null
+                && attempt.Token.IsCancellationRequested
+                && turn.Function.Resources.IsLate
+            )
+            {
+                throw LateSteps.TimedOut(step);
+            }
+
             _hasReturned = hasReturned = true;
             return result;
         }

@@ -100,6 +100,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     {
         EnsureValidName(name, nameof(name));
         RefuseScope("a step");
+        LateSteps.Validate(name, options);
         return run.Begin(
             HistoryKind.Step,
             name,
@@ -110,6 +111,9 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 Declaration = declaration,
                 AttemptsMax = options?.Attempts,
                 Timeout = options?.Timeout,
+                MustEndInTime =
+                    declaration is Func<CancellationToken, Task>
+                    && options?.AcceptPartialWork != true,
                 IsInterruptible = options?.Interruptible == true,
                 Limits = options?.Limits ?? [],
             }

@@ -77,9 +77,6 @@ internal sealed class EventBatch
     /// <summary>Whether the calls belong to the only event, and are recorded in the store.</summary>
     public bool StoresCalls { get; private set; }
 
-    /// <summary>Whether a loop has saved a database context before the function's end.</summary>
-    public bool HasSaved { get; set; }
-
     /// <summary>Called once, when the next event begins. Null for no action.</summary>
     public Action<EventBatch>? BeforeNext { get; set; }
 
@@ -89,7 +86,7 @@ internal sealed class EventBatch
         Only = null;
         BeforeNext = null;
         EndEvents();
-        HasFailed = HasSaved = HidesLaterEvents = false;
+        HasFailed = HidesLaterEvents = false;
         Array.Clear(_failures);
         Array.Clear(_isBlocked);
         Array.Clear(_hasWritten);

@@ -22,6 +22,9 @@ internal interface ICommitParticipant
     /// <returns>Null to report a lost lock.</returns>
     InvocationResult? Explain(in CommitResult failure) => null;
 
+    /// <summary>Returns an error response in the form in which it is stored without the commit.</summary>
+    InvocationResult KeepAfterRollback(in InvocationResult response) => response;
+
     /// <summary>Called after the commit has taken effect. Must not throw.</summary>
     void Committed(PartitionId home) { }
 }

@@ -347,8 +347,13 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     /// <summary>
     /// Ends the invocation. Commits its buffered writes and then releases its locks.
     /// </summary>
-    public ValueTask<FunctionOutcome> FinishAsync(in InvocationResult result) =>
-        run.Find<IRunBuffer>() is { } buffer ? FlushAsync(buffer, result) : FilterAsync(result);
+    public ValueTask<FunctionOutcome> FinishAsync(in InvocationResult returned)
+    {
+        var result = ErrorResponses.Judge(run, returned);
+        return run.Find<IRunBuffer>() is { } buffer
+            ? FlushAsync(buffer, result)
+            : FilterAsync(result);
+    }
 
     private async ValueTask<FunctionOutcome> FlushAsync(IRunBuffer buffer, InvocationResult result)
     {
@@ -416,6 +421,36 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
             }
         }
 
+        return run.IsAtomic && ErrorResponses.RollsBack(run, result)
+            ? RollBackAsync(result)
+            : CommitUnlessFailedAsync(result);
+    }
+
+    /// <summary>Ends the run like a failed one, but keeps its response.</summary>
+    private async ValueTask<FunctionOutcome> RollBackAsync(InvocationResult response)
+    {
+        var outcome = await CommitUnlessFailedAsync(ErrorResponses.ToFailure(run.Call, response));
+        if (
+            outcome
+            is not {
+                IsConflict: false,
+                Result.Status: InvocationStatus.Failed or InvocationStatus.BadPayload
+            }
+        )
+        {
+            return outcome;
+        }
+
+        foreach (var participant in new CommitParticipants(run))
+        {
+            response = participant.KeepAfterRollback(response);
+        }
+
+        return new FunctionOutcome(response, false) { IsRolledBack = true };
+    }
+
+    private ValueTask<FunctionOutcome> CommitUnlessFailedAsync(in InvocationResult result)
+    {
         var coordinator = run.Find<ICommitCoordinator>();
         var written = run.Contention.FindWritten(run);
         if (written is not null || run.Holds is not null)

@@ -97,7 +97,8 @@ internal sealed class CallRecorder(
             holds?.CountCall(-1);
         }
 
-        if (result.IsCompleted)
+        // A call that has committed nothing is made again.
+        if (result is { IsCompleted: true, IsServerError: false })
         {
             var call = RecordedCall.Of(hash, result, StoredResults.RoomAfter(log.ResultBytes));
             log.Record(ordinal, slot is null ? call : call with { DeadlineMs = slot.DeadlineMs });

@@ -35,7 +35,10 @@ public enum ErrorClass : byte
     /// <summary>A value, batch, result or number of reads exceeded a limit. Not retried by default.</summary>
     TooLarge = 6,
 
-    /// <summary>The payload could not be converted to the type that the function expects.</summary>
+    /// <summary>
+    /// The payload could not be converted to the type that the function expects, or the function responded
+    /// with a status from 400 to 499 other than 429.
+    /// </summary>
     BadPayload = 7,
 
     /// <summary>The function is not deployed. The event is never retried.</summary>

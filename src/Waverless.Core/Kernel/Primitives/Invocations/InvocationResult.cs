@@ -28,7 +28,11 @@ public readonly record struct InvocationResult(
     // The flags share a byte, so that they and the code fit beside the status.
     private readonly Marks _marks = Marks.None;
 
-    /// <summary>Whether the function succeeded and its writes are committed.</summary>
+    /// <summary>Whether the function has returned a response.</summary>
+    /// <remarks>
+    /// Its writes are committed, unless <see cref="HttpStatus"/> is 500 or higher and the response does not
+    /// declare a commit.
+    /// </remarks>
     public bool IsCompleted => Status == InvocationStatus.Completed;
 
     /// <summary>
@@ -64,6 +68,12 @@ public readonly record struct InvocationResult(
             Status == InvocationStatus.Throttled ? Details as Throttle ?? Throttle.Default : null;
         init => Details = value;
     }
+
+    /// <summary>Whether the response has a status from 400, and does not declare a commit.</summary>
+    internal bool IsErrorResponse => IsCompleted && Head is { Status: >= 400, Commits: false };
+
+    /// <summary>Whether the response has a status from 500, and does not declare a commit.</summary>
+    internal bool IsServerError => IsCompleted && Head is { Status: >= 500, Commits: false };
 
     /// <summary>Whether the function has failed, but has written its own error response.</summary>
     internal bool HasErrorPage => Status == InvocationStatus.Failed && HttpStatus == 500;

@@ -3,7 +3,10 @@ namespace Waverless.Invocations;
 /// <summary>Status of an invocation: either success or the cause of the failure.</summary>
 public enum InvocationStatus
 {
-    /// <summary>The function succeeded, and its writes are committed.</summary>
+    /// <summary>
+    /// The function has returned a response. Its writes are committed, unless the response has an HTTP
+    /// status of 500 or higher and does not declare a commit.
+    /// </summary>
     Completed,
 
     /// <summary>The app or the function does not exist. Caused by the caller.</summary>

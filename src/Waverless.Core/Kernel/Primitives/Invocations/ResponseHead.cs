@@ -23,7 +23,17 @@ internal sealed record ResponseHead(
 
     /// <summary>Headers that clients receive.</summary>
     public ImmutableArray<KeyValuePair<string, string>> ClientHeaders =>
-        Headers.RemoveAll(static header => header.Key is BlobBody.Header or SensitiveHeader);
+        Headers.RemoveAll(static header =>
+            header.Key is BlobBody.Header or SensitiveHeader || IsCommitHeader(header.Key)
+        );
+
+    /// <summary>Whether the run commits although its status is an error.</summary>
+    public bool Commits =>
+        string.Equals(
+            RequestValues.Find(Headers, CommitHeader),
+            "true",
+            StringComparison.OrdinalIgnoreCase
+        );
 
     /// <summary>Sensitive fields of the body that the function's manifest may not declare.</summary>
     public ImmutableArray<string> Sensitive =>
@@ -37,8 +47,18 @@ internal sealed record ResponseHead(
     /// </summary>
     public const string SensitiveHeader = "Waverless-Sensitive";
 
+    /// <summary>Header with which a function of any kind sets <see cref="Commits"/>.</summary>
+    public const string CommitHeader = "Waverless-Commit";
+
     private const char Separator = '\n';
     private const string Colon = ": ";
+
+    public static bool IsCommitHeader(string name) =>
+        name.Equals(CommitHeader, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Returns a copy that commits with any status.</summary>
+    public ResponseHead WithCommit() =>
+        Commits ? this : this with { Headers = Headers.Add(new(CommitHeader, "true")) };
 
     /// <summary>Returns a copy that names the sensitive fields of the body.</summary>
     public ResponseHead WithSensitive(IEnumerable<string> names) =>

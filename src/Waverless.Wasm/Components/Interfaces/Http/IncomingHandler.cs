@@ -44,8 +44,9 @@ internal sealed class IncomingHandler()
     {
         // Web frameworks turn an uncaught exception into 500, which must not commit half of a transaction.
         // Callers without HTTP do not see the status, and would take any error page for the result.
+        // The node decides for events.
         var request = GuestRequest.Of(guest);
-        if (request.IsHttp ? status != 500 : status < 400)
+        if (guest.Call.IsEventTriggered || (request.IsHttp ? status != 500 : status < 400))
         {
             return GuestResponse.Complete(guest);
         }
@@ -53,7 +54,7 @@ internal sealed class IncomingHandler()
         var target = request.IsHttp ? "" : " to POST /";
         var failure = Fail(guest, $"responded{target} with {status}: {guest.Output.ResultExcerpt}");
         var page = GuestResponse.Complete(guest);
-        return !page.IsCompleted ? page
+        return !page.IsErrorResponse ? page
             : guest.Call.Trigger != TriggerKind.Http ? failure
             : page with { Status = failure.Status, Error = failure.Error };
     }
