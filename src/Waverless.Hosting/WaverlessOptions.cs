@@ -130,9 +130,9 @@ public sealed class WaverlessOptions
     /// <value>Default: 14. From 1 to 100.</value>
     public int AttemptsMax { get; set; } = 14;
 
-    /// <summary>Time for which dead letters are kept.</summary>
-    /// <value>Default: 14 days. From 1 min to 10 years.</value>
-    public TimeSpan DeadLetterRetention { get; set; } = TimeSpan.FromDays(14);
+    /// <summary>Age at which dead letters are deleted, although their work was not done.</summary>
+    /// <value>Default: null, to keep them until a replay or drop. From 1 min to 10 years.</value>
+    public TimeSpan? DeadLetterRetention { get; set; }
 
     /// <summary>
     /// Maximum total size of an app's dead letters in bytes. Each dead letter counts as at least 1
@@ -141,7 +141,7 @@ public sealed class WaverlessOptions
     /// <remarks>
     /// Dead letters are never deleted to make room. A dead letter that reaches or exceeds the limit is
     /// still stored, but the failing function is then suspended. Its events wait until dead letters are
-    /// replayed, are dropped or expire.
+    /// replayed or dropped.
     /// </remarks>
     /// <value>Default: 1 GiB. From 1 MiB to 1 TiB.</value>
     public long DeadLetterBytesMax { get; set; } = 1L << 30;

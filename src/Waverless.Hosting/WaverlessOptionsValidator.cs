@@ -74,12 +74,12 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
         }
 
         if (
-            options.DeadLetterRetention < RetentionMin
-            || options.DeadLetterRetention > RetentionMax
+            options.DeadLetterRetention is { } letterAge
+            && (letterAge < RetentionMin || letterAge > RetentionMax)
         )
         {
             const string Range = "00:01:00 to 3650.00:00:00";
-            Add(defects, nameof(options.DeadLetterRetention), options.DeadLetterRetention, Range);
+            Add(defects, nameof(options.DeadLetterRetention), letterAge, Range);
         }
 
         if (options.DeadLetterBytesMax is < DeadLetterBytesMin or > DeadLetterBytesMax)

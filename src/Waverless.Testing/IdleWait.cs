@@ -22,7 +22,9 @@ internal sealed class IdleWait(TestSession session, Node node)
     private const int BusyStallsMax = 20;
 
     private readonly Gate _gate = new(concurrency: 1, queueMax: int.MaxValue);
-    private readonly HashSet<DeadLetterId> _reported = [];
+
+    // A parked event that fails again keeps its id.
+    private readonly HashSet<(DeadLetterId Id, long FailedMs, int Errors)> _reported = [];
 
     private TimeSpan Limit => session.Options.Timeout;
 
@@ -140,7 +142,11 @@ internal sealed class IdleWait(TestSession session, Node node)
             var page = await node.OwnDeadLetters.ListAsync(query, ct);
             lock (_reported)
             {
-                failed.AddRange(page.Letters.Where(letter => _reported.Add(letter.Id)));
+                failed.AddRange(
+                    page.Letters.Where(letter =>
+                        _reported.Add((letter.Id, letter.FailedMs, letter.Record.Errors.Length))
+                    )
+                );
             }
 
             query = query with { After = page.Next };

@@ -73,6 +73,24 @@ internal sealed class NodeChecks(
             };
         }
 
+        if (UndoneWork.DescribeParked(node) is { } parked)
+        {
+            yield return new Finding("parked keys", FindingStatus.Problem, parked)
+            {
+                Impact = "Later events with these keys do not run.",
+                Fix = "Run 'waverless deadletters list --parked' to see the errors.",
+            };
+        }
+
+        if (UndoneWork.DescribeDeadLetters(node) is { } letters)
+        {
+            yield return new Finding("dead letters", FindingStatus.Warning, letters)
+            {
+                Impact = "The work of these events is not done.",
+                Fix = "Run 'waverless deadletters list' to see the errors.",
+            };
+        }
+
         if (requests.TrustsUnknownUsers)
         {
             yield return UnknownUsers;

@@ -45,7 +45,14 @@ internal sealed class OutputLeases(CommitPipeline commits, JobRuns jobs)
 
             if (await FindEndAsync(app, address) is { } end)
             {
-                return Math.Max(soon, (end + jobs.Records.Retention).ToUnixTimeMilliseconds());
+                // A status can stay after its retention time, and is then checked less and less often.
+                var expiryMs = (end + jobs.Records.Retention).ToUnixTimeMilliseconds();
+                var overdueMs = Math.Clamp(
+                    commits.NowMs - expiryMs,
+                    0,
+                    TimeSpan.MillisecondsPerDay
+                );
+                return Math.Max(soon + overdueMs, expiryMs);
             }
 
             await DeleteAsync(home, address);

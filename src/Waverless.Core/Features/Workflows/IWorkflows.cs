@@ -166,11 +166,12 @@ public interface IWorkflows
     ) => throw new NotSupportedException($"{GetType().Name} does not implement RequestReplyAsync.");
 
     /// <summary>Ends a workflow without running its code or its compensations.</summary>
+    /// <remarks>Also lets a workflow with <see cref="Workflow.HasFailedCompensation"/> expire.</remarks>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
     /// <param name="reason">Text for <see cref="Workflow.Error"/>. Null for none.</param>
     /// <param name="ct">Cancels the operation.</param>
-    /// <returns>False if there is no such workflow, or if it has ended.</returns>
+    /// <returns>False if there is no such workflow, or if it has ended and will expire.</returns>
     /// <exception cref="KvWriteException">The store rejected the change.</exception>
     /// <exception cref="StorageException">The node that owns the workflow cannot be reached.</exception>
     ValueTask<bool> TerminateAsync(

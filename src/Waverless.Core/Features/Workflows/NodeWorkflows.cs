@@ -435,7 +435,13 @@ internal sealed class NodeWorkflows(
         var id = message.Options.OrderingKey!;
         var workflow = await FindAsync(message.Target.ToString(), id, ct);
         var commit = new Commit { MayUseReserve = isStop };
-        return workflow is { HasEnded: false } && await TrySendAsync(workflow, message, commit, ct);
+        var isReceived =
+            workflow is { HasEnded: false }
+            || (
+                workflow is { HasFailedCompensation: true }
+                && EventHeaders.Has(message.Request.Span, EventTraits.Terminates)
+            );
+        return isReceived && await TrySendAsync(workflow!, message, commit, ct);
     }
 
     /// <summary>Commits a message in the directory of a run. Returns false if a condition failed.</summary>

@@ -77,6 +77,16 @@ public sealed record Workflow
     /// </summary>
     public string? StackTrace { get; init; }
 
+    /// <summary>
+    /// Whether the workflow has ended although a compensation failed. Such a workflow does not expire until
+    /// it is retried or terminated.
+    /// </summary>
+    public bool HasFailedCompensation
+    {
+        get => field && State is WorkflowState.Failed or WorkflowState.Cancelled;
+        init;
+    }
+
     /// <summary>Result of the workflow. Null unless the workflow succeeded.</summary>
     public InvocationResult? Result { get; init; }
 

@@ -210,12 +210,36 @@ internal sealed class EventSettlement(
         }
     }
 
-    public async ValueTask DeadLetterAsync(
+    /// <summary>Makes an event a dead letter, or parks it if later events must not pass it.</summary>
+    public ValueTask GiveUpAsync(
+        FunctionLane lane,
+        PendingEvent pending,
+        EventTarget function,
+        ErrorClass error,
+        string text,
+        string? stackTrace = null
+    ) =>
+        MustKeepOrder(lane, pending.Record)
+        || (function.OnPoison == PoisonPolicy.Park && pending.IsOrdered && parked.HasRoom(lane))
+            ? ParkAsync(lane, pending, error, text, stackTrace)
+            : DeadLetterAsync(lane, pending, error, text, stackTrace);
+
+    /// <summary>Returns whether an event is a message whose sender has named an ordering key.</summary>
+    /// <remarks>The node also gives such keys to receivers, merged messages and its own functions.</remarks>
+    private bool MustKeepOrder(FunctionLane lane, EventRecord record) =>
+        SendOrder.IsOrdered(record)
+        && !record.Has(EventTraits.Addressed | EventTraits.Merged)
+        && !(
+            parts.Catalog.Current.TryFind(lane.Address.App, lane.Function, out var function)
+            && function.Manifest.BuiltInFor is not null
+        );
+
+    private async ValueTask DeadLetterAsync(
         FunctionLane lane,
         PendingEvent pending,
         ErrorClass error,
         string text,
-        string? stackTrace = null
+        string? stackTrace
     )
     {
         var commit = new Commit { Ownership = lane.Partition.Ownership };
@@ -361,6 +385,11 @@ internal sealed class EventSettlement(
     {
         if (result.Throttle is { } later)
         {
+            if (owners.OfOutcome(pending)?.TryWait(lane, pending) == true)
+            {
+                return default;
+            }
+
             parts.Metrics.Rerun(lane.Address, "retry_later");
             return RescheduleAsync(lane, pending, parts.NowMs + later.DelayMs, pending.Record);
         }
@@ -411,18 +440,6 @@ internal sealed class EventSettlement(
         return GiveUpAsync(lane, pending, function, error, text, stackTrace);
     }
 
-    private ValueTask GiveUpAsync(
-        FunctionLane lane,
-        PendingEvent pending,
-        EventTarget function,
-        ErrorClass error,
-        string text,
-        string? stackTrace
-    ) =>
-        function.OnPoison == PoisonPolicy.Park && pending.IsOrdered && parked.HasRoom(lane)
-            ? ParkAsync(lane, pending, error, text, stackTrace)
-            : DeadLetterAsync(lane, pending, error, text, stackTrace);
-
     private ValueTask ParkAsync(
         FunctionLane lane,
         PendingEvent pending,
@@ -446,10 +463,14 @@ internal sealed class EventSettlement(
     {
         var commit = new Commit { Ownership = lane.Partition.Ownership };
         Failpoints.Hit(Failpoint.RetryDecided);
-        commit.Reschedule(lane.Utf8Function, pending.State, pending.Position, dueMs, record);
+
+        // A parked event leaves its cascade, so that no caller waits for an operator.
+        var isParked = (record.Flags & EventFlags.Parked) != 0;
+        var stored = isParked ? record with { Cascade = default } : record;
+        commit.Reschedule(lane.Utf8Function, pending.State, pending.Position, dueMs, stored);
         var owner = owners.OfOutcome(pending);
         owner?.Retry(new(commit, lane, pending), record, dueMs);
-        if ((record.Flags & EventFlags.Parked) != 0)
+        if (isParked)
         {
             var id = DeadLetterId.Of(lane.Partition.Id, lane.Function, pending.Position);
             var letter = new DeadLetter(id, record, IsParked: true);
@@ -457,7 +478,6 @@ internal sealed class EventSettlement(
             owner?.Bury(new(commit, lane, pending), letter);
         }
 
-        var isParked = (record.Flags & EventFlags.Parked) != 0;
         commit.MayUseReserve = isParked;
         if (!await CommitAsync(lane, pending, commit, isParked ? 0 : dueMs))
         {
@@ -466,13 +486,17 @@ internal sealed class EventSettlement(
 
         Failpoints.Hit(Failpoint.RetryWritten);
         var position = pending.Position with { DueMs = dueMs };
-        var later = new PendingEvent(lane.Partition.Id, position, EventState.Due, record)
+        var later = new PendingEvent(lane.Partition.Id, position, EventState.Due, stored)
         {
             OrderingKey = pending.OrderingKey,
             HoldsKey = pending.HoldsKey,
             Progress = pending.Progress,
         };
         lane.Postpone(pending, later, dueMs);
+        if (isParked)
+        {
+            parts.Cascades.Ended(record.Cascade, pending.Id, failed: true);
+        }
     }
 
     /// <summary>

@@ -100,9 +100,10 @@ internal sealed class UndeployedEvents(
             return default;
         }
 
-        return settlement.DeadLetterAsync(
+        return settlement.GiveUpAsync(
             lane,
             pending,
+            DefaultTargetOf(lane),
             ErrorClass.FunctionGone,
             $"FunctionGone: '{lane.Address}' is not deployed."
         );

@@ -2,12 +2,13 @@ using Microsoft.Extensions.Hosting;
 using Waverless.Apps;
 using Waverless.Hosting.Api;
 using Waverless.Hosting.Checks;
+using Waverless.Hosting.Health;
 using Waverless.Nodes;
 using Waverless.Workflows;
 
 namespace Waverless.Hosting.Views;
 
-/// <summary>Reports the problems of workflows to the overview, <c>doctor</c> and metrics.</summary>
+/// <summary>Reports the problems of workflows to health, the overview, <c>doctor</c> and metrics.</summary>
 internal sealed class WorkflowProblems(
     Node node,
     TimeProvider time,
@@ -18,6 +19,18 @@ internal sealed class WorkflowProblems(
     private const int NamedMax = 20;
 
     private const string StepFailing = "workflow_step_failing";
+
+    private const string CompensationFailed = "workflow_compensation_failed";
+
+    private const string CompensationFix =
+        "Retry each workflow from the failed step of its compensation, or undo its work by hand and "
+        + "terminate it.";
+
+    /// <summary>Shorter than the usual timeout of a readiness probe.</summary>
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Age at which health counts again, to find workflows that other nodes have ended.</summary>
+    private static readonly TimeSpan RecountInterval = TimeSpan.FromMinutes(10);
 
     /// <summary>Short, because the overview must also respond while the store does not.</summary>
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(2);
@@ -46,6 +59,22 @@ internal sealed class WorkflowProblems(
             ? AlertsOf(counts)
             : [];
 
+    /// <summary>Describes the workflows with a failed compensation. Null if there are none.</summary>
+    /// <remarks>A count reads every status, so a probe avoids it while nothing has changed.</remarks>
+    public async ValueTask<string?> DescribeUncompensatedAsync(CancellationToken ct)
+    {
+        if (!HasWorkflows || HasNoUncompensated(Counter.Latest))
+        {
+            return null;
+        }
+
+        var counts = await Counter.ReadAsync(ProbeTimeout, ct);
+        var found = (counts?.Uncompensated ?? [])
+            .Where(one => !UndoneWork.IsConfined(node, one.Key.App))
+            .Select(one => ($"{one.Key}", one.Value.Count));
+        return UndoneWork.Describe("Workflows with a failed compensation", found, CompensationFix);
+    }
+
     /// <summary>Returns the finding about workflows. Null if no app has workflows.</summary>
     public async ValueTask<Finding?> CheckAsync(CancellationToken ct)
     {
@@ -64,17 +93,25 @@ internal sealed class WorkflowProblems(
                 string.Join(" ", alerts.Select(alert => $"{alert.Text[..^1]} ({alert.Count})."))
             )
             {
-                Impact =
-                    worst.IsError
-                        ? "Stuck workflows keep their events, but run no steps until their code is fixed."
-                    : worst.Code == StepFailing
-                        ? "These workflows wait until their steps succeed or run out of attempts."
-                    : "These workflows do not continue by themselves.",
-                Fix =
-                    worst.Code == StepFailing
-                        ? "Read the step's error with 'waverless workflows show', and remove the cause."
-                        : $"Run 'waverless workflows list --state {(worst.IsError ? Stuck : Failed)}', "
+                Impact = worst switch
+                {
+                    { Code: CompensationFailed } =>
+                        "These workflows have ended, but some of their work is not undone.",
+                    { IsError: true } =>
+                        "Stuck workflows keep their events, but run no steps until their code is fixed.",
+                    { Code: StepFailing } =>
+                        "These workflows wait until their steps succeed or run out of attempts.",
+                    _ => "These workflows do not continue by themselves.",
+                },
+                Fix = worst.Code switch
+                {
+                    CompensationFailed => CompensationFix,
+                    StepFailing =>
+                        "Read the step's error with 'waverless workflows show', and remove the cause.",
+                    _ =>
+                        $"Run 'waverless workflows list --state {(worst.IsError ? Stuck : Failed)}', "
                             + "remove the cause, and retry the workflows.",
+                },
             };
         }
 
@@ -87,10 +124,17 @@ internal sealed class WorkflowProblems(
             : new Finding(name, FindingStatus.Unavailable, "Not all workflows have been read yet.");
     }
 
+    private bool HasNoUncompensated(StateCounts? counts) =>
+        counts is { IsComplete: true, Uncompensated.Count: 0, CountedAt: var countedAt }
+        && time.GetUtcNow() - countedAt < RecountInterval
+        && node.Execution.Workflows.LastFailedCompensationMs < countedAt.ToUnixTimeMilliseconds();
+
     private static List<Alert> AlertsOf(StateCounts counts) =>
         [
             .. Largest(counts.Of(Stuck).Select(one => (one.Function, one.All)))
                 .Select(one => AlertOf(one, Stuck, "workflows_stuck", "are stuck")),
+            .. Largest(counts.Uncompensated.Select(one => (one.Key, one.Value.Count)))
+                .Select(one => AlertOf(counts.Uncompensated[one.Function].First, one.Count)),
             .. Largest(counts.Of(Failed).Select(one => (one.Function, one.Recent)))
                 .Select(one => AlertOf(one, Failed, "workflows_failed", "failed in the last day")),
             .. Largest(counts.Failing.Select(one => (one.Key, one.Value.Count)))
@@ -98,6 +142,29 @@ internal sealed class WorkflowProblems(
                     AlertOf(one.Function, one.Count, counts.Failing[one.Function].First)
                 ),
         ];
+
+    private static Alert AlertOf(StoredState first, long count) =>
+        new(
+            true,
+            CompensationFailed,
+            $"Workflows of {first.Function} have a failed compensation, such as '{first.UncompensatedId}'."
+        )
+        {
+            App = first.Function.App,
+            Function = first.Function.ToString(),
+            Count = count,
+            Link = LinkTo(first.Function, first.State, first.UncompensatedId!, first.Tenant),
+        };
+
+    private static string LinkTo(
+        FunctionAddress function,
+        string state,
+        string id,
+        string? tenant
+    ) =>
+        $"workflows?app={function.App}&function={function.Function}&state={state}"
+        + $"&of={function}&id={Uri.EscapeDataString(id)}"
+        + $"&owner={Uri.EscapeDataString(TenantRows.IdOf(tenant) ?? "")}";
 
     private static Alert AlertOf(FunctionAddress function, long count, FailingStep step) =>
         new(
@@ -110,10 +177,7 @@ internal sealed class WorkflowProblems(
             App = function.App,
             Function = function.ToString(),
             Count = count,
-            Link =
-                $"workflows?app={function.App}&function={function.Function}&state=running"
-                + $"&of={function}&id={Uri.EscapeDataString(step.Workflow)}"
-                + $"&owner={Uri.EscapeDataString(TenantRows.IdOf(step.Tenant) ?? "")}",
+            Link = LinkTo(function, "running", step.Workflow, step.Tenant),
         };
 
     private static IEnumerable<(FunctionAddress Function, long Count)> Largest(

@@ -37,6 +37,9 @@ internal sealed class StateCounter(
 
     public StatusKind Kind => kind;
 
+    /// <summary>The last counts, however old. Null if there are none yet.</summary>
+    public StateCounts? Latest => _latest;
+
     /// <summary>
     /// Returns the counts. Null if the first count does not end within <paramref name="timeout"/>.
     /// </summary>
@@ -157,12 +160,21 @@ internal sealed class StateCounts(DateTimeOffset countedAt)
     /// <summary>Number of workflows with a step that keeps failing, and the first such step.</summary>
     public Dictionary<FunctionAddress, (long Count, FailingStep First)> Failing { get; } = [];
 
+    /// <summary>Number of workflows with a failed compensation, and the first of them.</summary>
+    public Dictionary<FunctionAddress, (long Count, StoredState First)> Uncompensated { get; } = [];
+
     public void Add(StoredState one, bool isRecent)
     {
         var key = (one.Function, one.State, one.Tenant);
         var (all, recent) = _counts.GetValueOrDefault(key);
         _counts[key] = (all + 1, recent + (isRecent ? 1 : 0));
         Total++;
+        if (one.UncompensatedId is not null)
+        {
+            var (count, first) = Uncompensated.GetValueOrDefault(one.Function, (0, one));
+            Uncompensated[one.Function] = (count + 1, first);
+        }
+
         if (one.Failing is { } step)
         {
             var (count, first) = Failing.GetValueOrDefault(one.Function, (0, step));

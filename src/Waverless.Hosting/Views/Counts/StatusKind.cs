@@ -33,7 +33,8 @@ internal sealed record StatusKind(
                         TenantRows.Of(found, tenants),
                         found.FailingStep is { } step
                             ? new(found.Id, step, TenantRows.Of(found, tenants))
-                            : null
+                            : null,
+                        found.HasFailedCompensation ? found.Id : null
                     )
                     : null
         );
@@ -61,7 +62,8 @@ internal readonly record struct StoredState(
     string State,
     DateTimeOffset ChangedAt,
     string? Tenant,
-    FailingStep? Failing = null
+    FailingStep? Failing = null,
+    string? UncompensatedId = null
 );
 
 /// <summary>A step of a workflow that keeps failing.</summary>

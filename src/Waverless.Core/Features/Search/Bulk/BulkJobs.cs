@@ -14,7 +14,7 @@ internal sealed class BulkJobs(NodeJobs jobs, IDeadLetters letters, DeadLetters 
             ? new(job.Function.App, job.Function.Function, job.Id) { Owner = job.Tenant }
             : null;
 
-    /// <summary>Adds the dead letters of jobs. A job that fails again gets a different one.</summary>
+    /// <summary>Adds the dead letters of jobs. Only a parked job that fails again keeps its id.</summary>
     public async ValueTask<List<BulkItem>> WithLettersAsync(
         List<BulkItem> items,
         CancellationToken ct
@@ -23,12 +23,7 @@ internal sealed class BulkJobs(NodeJobs jobs, IDeadLetters letters, DeadLetters 
         var byKey = items.DistinctBy(KeyOf).ToDictionary(KeyOf);
         foreach (var function in items.Select(item => item.Address).Distinct())
         {
-            var query = new DeadLetterQuery
-            {
-                App = function.App,
-                Function = function.Function,
-                Parked = false,
-            };
+            var query = new DeadLetterQuery { App = function.App, Function = function.Function };
             do
             {
                 var page = await letters.ListAsync(query, ct);

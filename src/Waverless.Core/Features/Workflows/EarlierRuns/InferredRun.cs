@@ -421,6 +421,7 @@ internal sealed class InferredRun : WorkflowRun
             }
             catch (Exception failure)
             {
+                Compensations.HasFailed = true;
                 error += $" A compensation failed: {Record(failure)}";
             }
         }

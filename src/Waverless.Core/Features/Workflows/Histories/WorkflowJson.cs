@@ -32,6 +32,7 @@ internal static class WorkflowJson
             }
 
             Write(json, "event", workflow.HasDeadEvent ? "dead" : null);
+            Write(json, "compensation", workflow.HasFailedCompensation ? "failed" : null);
             if (workflow.HasLateStop)
             {
                 json.WriteBoolean("lateStop", true);
@@ -156,6 +157,7 @@ internal static class WorkflowJson
                     ? [.. calls.EnumerateArray().Chunk(3).Select(CallOf)]
                     : [],
                 HasDeadEvent = Text(json, "event") is not null,
+                HasFailedCompensation = Text(json, "compensation") is not null,
                 HasLateStop = json.TryGetProperty("lateStop", out _),
                 ClaimEpoch = json.TryGetProperty("claim", out var claim) ? claim.GetUInt32() : null,
                 LastLateEvent = Text(json, "lateEvent"),

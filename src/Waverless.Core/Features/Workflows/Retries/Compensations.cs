@@ -19,6 +19,9 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
     /// <summary>Error that triggered the compensations. Null if the code has not failed.</summary>
     public string? Cause { get; private set; }
 
+    /// <summary>Whether a compensation has thrown, so that its work is not undone.</summary>
+    public bool HasFailed { get; set; }
+
     /// <summary>Range of steps that the compensations undo. Null if no compensation has started.</summary>
     public StepRange? Undone { get; private set; }
 

@@ -444,6 +444,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
                     return;
                 }
 
+                Compensations.HasFailed = true;
                 error += $" A compensation failed: {Record(thrown)}";
             }
 

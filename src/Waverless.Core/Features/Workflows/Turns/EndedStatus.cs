@@ -15,6 +15,7 @@ internal static class EndedStatus
         if (
             turn.Input.Stops
             && status is { HasEnded: true, WasStopped: false }
+            && !TurnInputs.GivesUpCompensation(turn, status)
             && stored is { } entry
         )
         {
@@ -28,12 +29,17 @@ internal static class EndedStatus
     {
         var commit = new Commit();
         commit.RequireRevision(stored.Key.Span, stored.Number, KeyArea.System);
-        commit.PutFor(
-            stored.Key.Span,
-            WorkflowJson.Write(status),
-            Math.Max(1, stored.DeadlineMs - turn.NowMs),
-            KeyArea.System
-        );
+        var json = WorkflowJson.Write(status);
+        if (status.HasFailedCompensation)
+        {
+            commit.Put(stored.Key.Span, json, KeyArea.System);
+        }
+        else
+        {
+            var lifetimeMs = Math.Max(1, stored.DeadlineMs - turn.NowMs);
+            commit.PutFor(stored.Key.Span, json, lifetimeMs, KeyArea.System);
+        }
+
         await turn.Host.TryCommitAsync(turn.Call.Home, commit);
     }
 }

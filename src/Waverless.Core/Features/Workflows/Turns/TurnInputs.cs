@@ -12,7 +12,7 @@ internal static class TurnInputs
     public static bool CanAffect(TurnContext turn, Workflow? status) =>
         turn.Input.Kind switch
         {
-            _ when turn.Input.CarriesEvent => true,
+            _ when turn.Input.CarriesEvent || GivesUpCompensation(turn, status) => true,
             WorkflowInputKind.Start
                 when status is { IsReserved: true, HasEnded: false }
                     && (
@@ -169,4 +169,10 @@ internal static class TurnInputs
             ? turn.NowMs - sentMs > turn.Host.Records.Retention.TotalMilliseconds
             : createdMs > sentMs;
     }
+
+    /// <summary>Returns whether the message terminates a run that a failed compensation keeps.</summary>
+    public static bool GivesUpCompensation(TurnContext turn, Workflow? status) =>
+        turn.Input.Kind == WorkflowInputKind.Terminate
+        && status is { HasFailedCompensation: true }
+        && (turn.Input.Step == 0 || turn.Input.Step == status.CreatedAt.ToUnixTimeMilliseconds());
 }

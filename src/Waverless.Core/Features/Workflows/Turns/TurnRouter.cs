@@ -154,6 +154,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         // A repartitioning can bring a workflow and its pointer into the same partition.
         if (
             (status.Key ?? status.Anchor) is not null
+            && !status.HasFailedCompensation
             && WorkflowIds.TenantOf(turn.Id) is null
             && (layout.HasChanged || layout.DirectoryOf(turn.Id) != turn.Call.Home)
         )

@@ -91,10 +91,10 @@ internal sealed class WorkflowJournal(
     public bool HasUnsavedPause => History.FindIndex(Saved, item => item.DueMs != 0) >= 0;
 
     /// <summary>
-    /// Remaining retention time of the workflow's records. Null if the workflow has not ended.
+    /// Remaining retention time of the workflow's records. Null if they do not expire.
     /// </summary>
     public TimeSpan? Lifetime =>
-        Status is { HasEnded: true, EndedAt: { } ended }
+        Status is { HasEnded: true, HasFailedCompensation: false, EndedAt: { } ended }
             ? ended + turn.Host.Records.Retention - turn.Now
             : null;
 
@@ -141,7 +141,7 @@ internal sealed class WorkflowJournal(
         IsStatusOutdated = false;
         var key = WorkflowKeys.StatusOf(turn.Address.Function, turn.Id);
         var json = WorkflowJson.Write(Status);
-        if (Status.HasEnded)
+        if (Status is { HasEnded: true, HasFailedCompensation: false })
         {
             var lifetime = (long)turn.Host.Records.Retention.TotalMilliseconds;
             turn.Outbox.Batch.Commit.PutFor(key, json, lifetime, KeyArea.System);

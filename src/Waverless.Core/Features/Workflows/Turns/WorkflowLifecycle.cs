@@ -31,6 +31,7 @@ internal sealed class WorkflowLifecycle(
             Steps = run.Cursor.Steps,
             Published = journal.PublishedBy(run),
             Undone = run.Compensations.Undone,
+            HasFailedCompensation = run.Compensations.HasFailed,
             FailedStep = run.Compensations.Undone is null ? null : run.FailedStep,
             RefusedSteps = WorkflowRuns.ReportNotes(turn, journal, run.Notes),
             ChangedInputs = WorkflowRuns.ReportChanges(turn, journal.Status, run),
@@ -208,6 +209,12 @@ internal sealed class WorkflowLifecycle(
 
     public async ValueTask TerminateAsync(ReadOnlyMemory<byte> reason)
     {
+        if (journal.Status.HasFailedCompensation)
+        {
+            GiveUpCompensation(Encoding.UTF8.GetString(reason.Span));
+            return;
+        }
+
         await journal.SignalChildrenAsync(WorkflowInputKind.Terminate, reason);
         foreach (
             var step in WorkflowTimeline.Of(journal.History).Where(step => step.EndedAt is null)
@@ -408,6 +415,21 @@ internal sealed class WorkflowLifecycle(
         );
     }
 
+    /// <summary>Lets an ended run expire. Its parent and its children already know of its end.</summary>
+    private void GiveUpCompensation(string reason)
+    {
+        journal.Put(
+            journal.Status with
+            {
+                State = WorkflowState.Terminated,
+                Error = WorkflowLimits.Truncate($"{reason} {journal.Status.Error}".TrimStart()),
+                EndedAt = turn.Now,
+            }
+        );
+        journal.Records.Rewrite();
+        HasEnded = true;
+    }
+
     private HistoryItem RetriedStart(HistoryItem start) =>
         start with
         {
@@ -447,6 +469,11 @@ internal sealed class WorkflowLifecycle(
     {
         turn.Host.Reports.CountEnd(turn.Address, ended.State.ToString());
         turn.Host.Reports.ReportUnread(turn.Address, turn.LocalId, ended.UnreadEvents);
+        if (ended.HasFailedCompensation)
+        {
+            turn.Host.Reports.LastFailedCompensationMs = turn.Host.Records.NowMs;
+        }
+
         if (ended.State == WorkflowState.Succeeded)
         {
             turn.Host.Function.Failures.RecordSuccess();

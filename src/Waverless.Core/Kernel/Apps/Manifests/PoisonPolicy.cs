@@ -1,6 +1,7 @@
 namespace Waverless.Apps;
 
 /// <summary>Determines what happens to an event after its last failed attempt.</summary>
+/// <remarks>A message with an ordering key is always parked.</remarks>
 public enum PoisonPolicy
 {
     /// <summary>The event becomes a dead letter. The events after it are processed.</summary>

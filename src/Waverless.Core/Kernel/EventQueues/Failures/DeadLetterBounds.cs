@@ -12,15 +12,12 @@ internal sealed record DeadLetterBounds
     /// </summary>
     public const int LetterBytesMin = 1_024;
 
-    /// <summary>Default of <see cref="Retention"/>.</summary>
-    public static readonly TimeSpan RetentionDefault = TimeSpan.FromDays(14);
-
     /// <summary>
     /// Maximum total size of an app's dead letters, in bytes. At this limit, the next permanent
     /// failure suspends the failing function. Its events wait in the store until space is freed.
     /// </summary>
     public long PerAppBytesMax { get; init; } = PerAppBytesMaxDefault;
 
-    /// <summary>Time after which dead letters are deleted.</summary>
-    public TimeSpan Retention { get; init; } = RetentionDefault;
+    /// <summary>Time after which dead letters are deleted. Null if they stay.</summary>
+    public TimeSpan? Retention { get; init; }
 }

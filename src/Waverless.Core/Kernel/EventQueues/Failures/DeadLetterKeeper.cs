@@ -4,8 +4,8 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Limits the age and size of the dead letters on a node. Deletes dead letters after their
-/// retention time, and suspends functions when the dead letters of their app reach the size limit.
+/// Counts the dead letters of a node, and suspends functions when the dead letters of their app reach
+/// the size limit. Deletes old dead letters only if the operator has set a retention time.
 /// Only one operation at a time changes dead letters.
 /// </summary>
 internal sealed class DeadLetterKeeper : IDisposable
@@ -228,7 +228,7 @@ internal sealed class DeadLetterKeeper : IDisposable
 
     private async ValueTask ExpireAsync()
     {
-        var retention = _parts.DeadLetters.Retention;
+        var retention = _parts.DeadLetters.Retention!.Value;
         var old = Index.FailedBefore(_parts.NowMs - (long)retention.TotalMilliseconds);
         foreach (var ofApp in old.GroupBy(id => id.Partition.App))
         {
@@ -245,6 +245,11 @@ internal sealed class DeadLetterKeeper : IDisposable
 
     private void Arm()
     {
+        if (_parts.DeadLetters.Retention is not { } retention)
+        {
+            return;
+        }
+
         // A running timer need not be reset, because new dead letters expire after the existing ones.
         if (_parts.Tasks.IsStopping || Interlocked.Exchange(ref _isArmed, 1) != 0)
         {
@@ -257,7 +262,7 @@ internal sealed class DeadLetterKeeper : IDisposable
             return;
         }
 
-        var dueMs = oldestMs + _parts.DeadLetters.Retention.TotalMilliseconds - _parts.NowMs;
+        var dueMs = oldestMs + retention.TotalMilliseconds - _parts.NowMs;
         var waitMs = Math.Clamp(
             dueMs,
             MinCheckInterval.TotalMilliseconds,

@@ -415,7 +415,11 @@ internal sealed class DeadLetters(
             OrderingKey = parked.OrderingKey,
             HoldsKey = true,
         };
-        lane.Postpone(parked, later, nowMs);
+        if (lane.TrySetAside(parked, later))
+        {
+            lane.Resume(later);
+        }
+
         return true;
     }
 

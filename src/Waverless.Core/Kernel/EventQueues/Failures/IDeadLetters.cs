@@ -8,14 +8,13 @@ namespace Waverless.Events;
 /// </summary>
 /// <remarks>
 /// <para>
-/// A dead letter is kept for the node's retention time, 14 days by default. If an app's dead letters
-/// reach their size limit, none is deleted. Instead, the node suspends each function whose event
-/// fails.
+/// A dead letter stays until it is replayed or dropped. If an app's dead letters reach their size limit,
+/// none is deleted. Instead, the node suspends each function whose event fails.
 /// </para>
 /// <para>
 /// Replaying a dead letter creates a new event with a reset attempt count and its own cascade. The
-/// event keeps its identity and error history, but loses its place in the event order. A replayed
-/// parked event runs before the later events of its key.
+/// event keeps its identity and error history, but loses its place in the event order. A failed
+/// message with an ordering key is parked, and its replay runs before the later messages of its key.
 /// </para>
 /// <para>
 /// In a cluster, each node manages the dead letters of its own partitions. The methods skip nodes

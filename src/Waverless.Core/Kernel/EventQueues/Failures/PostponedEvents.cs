@@ -40,6 +40,10 @@ internal sealed class PostponedEvents(LaneQueue queue, EventBounds bounds, Event
         Count >= bounds.LanePostponedMax / 2
         || Bytes >= Math.Min(bounds.LaneBytesMax, memory.RetryBytes) / 2;
 
+    public bool IsQuarterFull =>
+        Count >= bounds.LanePostponedMax / 4
+        || Bytes >= Math.Min(bounds.LaneBytesMax, memory.RetryBytes) / 4;
+
     private bool IsAtLimit => Count >= bounds.LanePostponedMax || Bytes >= bounds.LaneBytesMax;
 
     /// <summary>Returns whether a share can start its next event. One key cannot use all the room.</summary>

@@ -42,11 +42,7 @@ internal static class QueueWork
         );
 
     public static WorkKind DeadLetterRead { get; } =
-        new(
-            "dead_letter_read",
-            "Reading the dead letters of",
-            "The dead letters are not counted and do not expire."
-        );
+        new("dead_letter_read", "Reading the dead letters of", "The dead letters are not counted.");
 
     public static WorkKind DeadLetterPurge { get; } =
         new(

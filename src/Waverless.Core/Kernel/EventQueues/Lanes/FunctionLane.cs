@@ -123,9 +123,21 @@ internal sealed class FunctionLane : IDisposable
     /// <summary>Replaces an event with its rescheduled version, which runs at the given due time.</summary>
     public void Postpone(PendingEvent former, PendingEvent pending, long dueMs)
     {
+        if (TrySetAside(former, pending))
+        {
+            WaitUntilDue(pending, dueMs);
+        }
+    }
+
+    /// <summary>
+    /// Postpones an event, or its rescheduled version, until <see cref="Resume"/> is called. Returns false
+    /// if the event has ended.
+    /// </summary>
+    public bool TrySetAside(PendingEvent former, PendingEvent pending)
+    {
         if (!Queue.Use(this, state => state.TryPostpone(former, pending)))
         {
-            return;
+            return false;
         }
 
         if (former != pending)
@@ -133,8 +145,11 @@ internal sealed class FunctionLane : IDisposable
             _delays.Untrack(former);
         }
 
-        WaitUntilDue(pending, dueMs);
+        return true;
     }
+
+    /// <summary>Queues an event that was set aside, unless it has ended. Call it only once.</summary>
+    public void Resume(PendingEvent pending) => Queue.EnqueueDue(this, pending);
 
     /// <summary>Schedules an event for its due time, or adds it to <see cref="ParkedEvents"/>.</summary>
     public void WaitUntilDue(PendingEvent pending, long dueMs)

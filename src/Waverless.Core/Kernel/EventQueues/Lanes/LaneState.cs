@@ -79,6 +79,9 @@ internal sealed class LaneState : IDisposable
     /// <summary>Whether the lane can start events.</summary>
     public bool IsOpen => !Partition.IsHeld && !IsSuspended && Batch.IsOpen;
 
+    /// <summary>Whether a further event can wait without a due time, and leave room for retries.</summary>
+    public bool HasRoomToSetAside => !_postponed.IsQuarterFull;
+
     public bool HasPostponed => _postponed.Count > 0;
 
     /// <summary>Whether events could start if the retries had room.</summary>

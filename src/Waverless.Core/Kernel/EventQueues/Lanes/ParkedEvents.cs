@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Waverless.Events;
 
-/// <summary>Tracks the parked events of a node (<c>on_poison: park</c>). Thread-safe.</summary>
+/// <summary>Tracks the parked events of a node. Thread-safe.</summary>
 /// <remarks>
 /// A parked event has no attempts left. It blocks its ordering key until a user replays or drops
 /// the event. The event is stored with a due time in the distant future, so the key stays blocked

@@ -43,6 +43,12 @@ internal interface IOutcomeOwner : IEventOwner
         FunctionAddress function
     );
 
+    /// <summary>
+    /// Called for an event that must run later. Returns true if the owner has set the event aside and will
+    /// resume it, so that it needs no due time.
+    /// </summary>
+    bool TryWait(FunctionLane lane, PendingEvent pending) => false;
+
     /// <summary>Called when the event is stored again with a due time, also if it is parked.</summary>
     void Retry(in EventChange change, EventRecord record, long dueMs);
 

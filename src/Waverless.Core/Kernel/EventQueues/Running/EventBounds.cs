@@ -43,7 +43,8 @@ internal sealed record EventBounds
 
     /// <summary>
     /// Maximum number of parked events per function and partition. A parked event has failed and waits
-    /// until a user replays or drops it. Events beyond the limit become dead letters.
+    /// until a user replays or drops it. Further events become dead letters, except messages with an
+    /// ordering key, which only <see cref="LanePostponedMax"/> limits.
     /// </summary>
     public int ParkedMax { get; init; } = 1_000;
 
