@@ -30,6 +30,7 @@ internal sealed class Node : IAsyncDisposable
     private readonly NodeEvents _events;
     private readonly NodeWrites _writes;
     private readonly NodeTimers _timers;
+    private readonly PredecessorWaits _predecessors;
     private Task? _drained;
     private Task? _stopped;
     private int _disposals;
@@ -68,7 +69,13 @@ internal sealed class Node : IAsyncDisposable
             _writes.Sweeps,
             ready
         );
-        _node.Catalog.Plugins.Add(new JobPredecessors(Jobs, _writes.Jobs.Records));
+        _predecessors = new(Jobs, _events.Parts, isShared: _node.Connection is not null);
+        _node.Catalog.Plugins.Add(
+            new JobPredecessors(Jobs, _predecessors),
+            _predecessors,
+            new PredecessorLeases(Jobs, _events.Jobs, _writes.Commits),
+            new UnownedKind(PredecessorWaits.SignalPrefix)
+        );
         Workflows = new NodeWorkflows(
             _writes.Commits,
             _events.Jobs,
@@ -353,6 +360,7 @@ internal sealed class Node : IAsyncDisposable
         _timers.Sets.Dispose();
         Clock.Dispose();
         Execution.Stalls.Dispose();
+        _predecessors.Dispose();
         Events.Dispose();
         Warming.Dispose();
         Member?.Dispose();

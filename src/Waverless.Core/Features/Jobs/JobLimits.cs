@@ -35,7 +35,7 @@ internal static class JobLimits
     /// </summary>
     public static readonly TimeSpan ArrivalTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Maximum time between two checks whether the predecessor of a job has ended.</summary>
+    /// <summary>Time between two checks of a predecessor whose end may not be reported.</summary>
     public static readonly TimeSpan PredecessorDelayMax = TimeSpan.FromSeconds(15);
 
     public static string Truncate(string text) =>

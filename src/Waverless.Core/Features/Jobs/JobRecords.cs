@@ -117,7 +117,9 @@ internal sealed class JobRecords(
         JobTag tag,
         long dueMs,
         long batchBytes = 0
-    ) =>
+    )
+    {
+        PredecessorLeases.AddTo(commit, record, tag);
         Put(
             commit,
             tag,
@@ -133,6 +135,7 @@ internal sealed class JobRecords(
             },
             batchBytes
         );
+    }
 
     /// <summary>Records in a commit that a failed job waits for another attempt.</summary>
     public void Replayed(
@@ -141,7 +144,11 @@ internal sealed class JobRecords(
         string function,
         EventRecord record,
         JobTag tag
-    ) => Put(commit, tag, Describe(home, function, record, tag) with { State = JobState.Waiting });
+    )
+    {
+        PredecessorLeases.AddTo(commit, record, tag);
+        Put(commit, tag, Describe(home, function, record, tag) with { State = JobState.Waiting });
+    }
 
     /// <summary>Records in a commit that an attempt of a job has started.</summary>
     public void Started(

@@ -34,6 +34,9 @@ internal sealed record JobTag(
     /// <summary>The origin and the attempts for the next status. Not encoded. Null if unknown.</summary>
     public JobDetails? Details { get; init; }
 
+    /// <summary>The unfinished job that has kept this job from starting. Not encoded. Or null.</summary>
+    public JobId? Awaited { get; init; }
+
     /// <summary>Whether the job is an HTTP request whose parameters are bound as in a minimal API.</summary>
     /// <remarks>A request has no <see cref="Then"/>, so that line has the mark. 1.4.0 ignores it.</remarks>
     public bool IsStrictRequest { get; init; }

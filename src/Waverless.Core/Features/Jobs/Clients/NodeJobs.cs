@@ -96,6 +96,32 @@ internal sealed class NodeJobs(
         return (await ReadAsync(parsed, parsed.Home, ct)).Job;
     }
 
+    /// <summary>Reads a status with its revision number and partition. The job can be in transit.</summary>
+    /// <exception cref="StorageException">A partition cannot be read.</exception>
+    public async ValueTask<(Job? Job, ulong Number, PartitionId Home)> LocateAsync(JobId id)
+    {
+        await commits.OpenAsync(ready, id.Home.App, CancellationToken.None);
+        return await ReadAsync(id, id.Home, CancellationToken.None);
+    }
+
+    /// <summary>Reads a status with its partition, and waits for nothing.</summary>
+    /// <exception cref="StorageException">A partition cannot be read.</exception>
+    public async ValueTask<(Job? Job, PartitionId Home)> FindStoredAsync(JobId id)
+    {
+        foreach (var home in PlacesOf(id.Home, searches: true))
+        {
+            if (
+                await runs.ReadAsync(id with { Home = home }, CancellationToken.None) is
+                ({ } job, _)
+            )
+            {
+                return (job, home);
+            }
+        }
+
+        return (null, id.Home);
+    }
+
     public ValueTask<Job?> WaitAsync(string id, CancellationToken ct = default)
     {
         using var outside = CallerContext.Suspend();

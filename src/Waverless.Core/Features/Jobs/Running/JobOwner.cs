@@ -89,6 +89,10 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
         }
     }
 
+    public bool TryWait(FunctionLane lane, PendingEvent pending) =>
+        pending.Job!.Awaited is { } predecessor
+        && plugins.Find<JobPredecessors>()!.Waits.TryAdd(lane, pending, predecessor);
+
     public void Retry(in EventChange change, EventRecord record, long dueMs)
     {
         var (commit, lane, pending) = change;
@@ -113,10 +117,14 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
         PendingEvent pending
     )
     {
-        if (PredecessorMark.Read(pending.Record, pending.Job!) is not { } predecessor)
+        if (
+            !JobId.TryParse(PredecessorMark.Read(pending.Record, pending.Job!), out var predecessor)
+        )
         {
             return null;
         }
+
+        pending.Tag = pending.Job! with { Awaited = null };
 
         // A retry or a replay can come after the status of the predecessor has expired.
         var (job, _) = await runs.ReadAsync(
@@ -125,6 +133,6 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
         );
         return job is { Details.Attempts.IsEmpty: false }
             ? null
-            : await plugins.Find<JobPredecessors>()!.CheckAsync(pending.Record, predecessor);
+            : await plugins.Find<JobPredecessors>()!.CheckAsync(pending, predecessor);
     }
 }

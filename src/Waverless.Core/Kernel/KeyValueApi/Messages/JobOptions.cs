@@ -43,10 +43,14 @@ public sealed record JobOptions
 
     /// <summary>
     /// Id of an existing job that must succeed before this job runs. If that job fails or is cancelled, this
-    /// job fails without running.
+    /// job fails without running, unless <see cref="AfterAnyOutcome"/> is true.
     /// </summary>
     /// <value>Default: null.</value>
     public string? After { get; init; }
+
+    /// <summary>Whether this job also runs if the job in <see cref="After"/> fails or is cancelled.</summary>
+    /// <value>Default: false. True requires <see cref="After"/>.</value>
+    public bool AfterAnyOutcome { get; init; }
 
     /// <summary>
     /// Key that prevents duplicates: if a job with the same key was enqueued for the function before,

@@ -43,6 +43,9 @@ internal enum BaggageTag : ushort
 
     /// <summary>The text of <see cref="WorkTags"/>.</summary>
     Tags = 48,
+
+    /// <summary>The key of a job that also runs if the job in <see cref="After"/> fails.</summary>
+    AfterAnyOutcome = 50,
 }
 
 /// <summary>The values of a <see cref="WorkContext"/> that the node passes on without using them.</summary>

@@ -13,13 +13,19 @@ internal static class PredecessorMark
     {
         if (options.After is not { } after)
         {
-            return options;
+            return options.AfterAnyOutcome
+                ? throw new ArgumentException(
+                    "AfterAnyOutcome is true, but After is null. Set After to the id of the other job."
+                )
+                : options;
         }
 
         return JobId.TryParse(after, out var other) && other.Key != id.Key
             ? options with
             {
-                Baggage = options.Baggage.With(BaggageTag.After, $"{id.Key} {after}"),
+                Baggage = options
+                    .Baggage.With(BaggageTag.After, $"{id.Key} {after}")
+                    .With(BaggageTag.AfterAnyOutcome, options.AfterAnyOutcome ? id.Key : null),
             }
             : throw new ArgumentException(
                 $"After is '{after}'; expected the id of another job, as EnqueueAsync returns it."
@@ -31,4 +37,8 @@ internal static class PredecessorMark
         record.Context.Baggage[BaggageTag.After]?.Split(' ') is [var key, var id] && key == tag.Key
             ? id
             : null;
+
+    /// <summary>Returns whether a job also runs if its predecessor has failed or was cancelled.</summary>
+    public static bool AcceptsAnyOutcome(EventRecord record, JobTag tag) =>
+        record.Context.Baggage[BaggageTag.AfterAnyOutcome] == tag.Key;
 }

@@ -1,0 +1,59 @@
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Kv;
+
+namespace Waverless.Jobs;
+
+/// <summary>Keeps a job from running until the job in <see cref="JobOptions.After"/> has ended.</summary>
+/// <remarks>The commits of the predecessor stay the same, so other jobs pay nothing.</remarks>
+internal sealed class JobPredecessors(NodeJobs jobs, PredecessorWaits waits) : IPlugin
+{
+    public PredecessorWaits Waits => waits;
+
+    /// <summary>Returns null if a job may run. Otherwise, the result that delays or fails it.</summary>
+    public async ValueTask<InvocationResult?> CheckAsync(PendingEvent pending, JobId predecessor)
+    {
+        Job? job;
+        try
+        {
+            job = (await jobs.LocateAsync(predecessor)).Job;
+        }
+        catch (StorageException failure)
+        {
+            return InvocationResult.Fail(InvocationStatus.Unavailable, failure.Message);
+        }
+
+        var subject = $"This job runs after the job '{predecessor}'";
+        switch (job)
+        {
+            case { State: JobState.Succeeded }:
+            case { HasEnded: true }
+                when PredecessorMark.AcceptsAnyOutcome(pending.Record, pending.Job!):
+                return null;
+            case null:
+                // This failure is retried, because the predecessor can still be on its way to its partition.
+                return InvocationResult.Fail(
+                    InvocationStatus.Cancelled,
+                    $"{subject}, which does not exist or whose status is no longer kept."
+                );
+            case { State: JobState.Failed }:
+                return InvocationResult.Fail(
+                    InvocationStatus.NotCallable,
+                    $"{subject}, which has failed. Retry that job first."
+                );
+            case { State: JobState.Cancelled }:
+                return InvocationResult.Fail(
+                    InvocationStatus.NotCallable,
+                    $"{subject}, which was cancelled."
+                );
+            default:
+                pending.Tag = pending.Job! with { Awaited = predecessor };
+
+                // A delayed message takes the room of other delayed messages until it is stored as a retry.
+                var delay =
+                    pending.State == EventState.Delayed ? default : JobLimits.PredecessorDelayMax;
+                return Throttle.FromMs(delay.TotalMilliseconds, isRequested: false).ToResult();
+        }
+    }
+}
