@@ -51,7 +51,7 @@ internal static class LogGroups
             [
                 LogId.BookkeepingRefused,
                 LogId.BookkeepingFailed,
-                LogId.OrderNotKept,
+                LogId.DeliveryLate,
                 LogId.EventReadFailed,
                 LogId.EventRunFailed,
                 LogId.SweepFailed,
@@ -78,7 +78,7 @@ internal static class LogGroups
                 LogId.MoveFailed,
                 LogId.BalancingFailed,
                 LogId.PartitionsNotOpened,
-                LogId.OrderNotKept,
+                LogId.DeliveryLate,
                 LogId.BookkeepingRefused,
             ]
         ),

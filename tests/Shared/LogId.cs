@@ -25,7 +25,7 @@ internal static class LogId
     public const int EventParked = 1110;
     public const int FunctionSuspended = 1111;
     public const int FunctionAwaited = 1115;
-    public const int OrderNotKept = 1118;
+    public const int DeliveryLate = 1118;
     public const int StartHidden = 1120;
     public const int DebounceKeyChanged = 1121;
     public const int EventsSuspected = 1130;

@@ -6,6 +6,7 @@ using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
+using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Messaging;
@@ -120,9 +121,9 @@ internal sealed class PartitionRequests(
                             request.Snapshot,
                             snapshot => snapshot.GetAsync(key, how.Area, into, ct)
                         );
-                if (read.Found && how.Area == KeyArea.System && request.Snapshot == 0)
+                if (read.DeadlineMs > 0 && how.Area == KeyArea.System && request.Snapshot == 0)
                 {
-                    // The record can be the result of a job, a workflow or an idempotent call.
+                    // A record that expires can be the result of a job, a workflow or an idempotent call.
                     await commits.Queues.WaitForDeliveryAsync(partition, read.Number);
                 }
 
@@ -327,10 +328,9 @@ internal sealed class PartitionRequests(
         HandleAsync(
             request.Target,
             async partition =>
-            {
-                await commits.Queues.Order.WhenDelivered(partition, request.Revision);
-                return new CommitReply();
-            }
+                await commits.Queues.Order.IsDeliveredAsync(partition, request.Revision)
+                    ? new CommitReply()
+                    : throw SendOrder.Undelivered(partition)
         );
 
     private Refusal? VersionRefusal(CommitRequest request)

@@ -57,7 +57,7 @@ internal sealed class NodeEvents
                 node.Tasks,
                 parts.Delays,
                 node.Connection,
-                metrics,
+                engine,
                 logger,
                 node.Stopping
             ),

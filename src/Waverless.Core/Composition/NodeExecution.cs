@@ -204,7 +204,13 @@ internal sealed class NodeExecution
         );
 
         // The first interceptor is the outermost one.
-        plugins.Add(new TenantRunCheck(), new EvictableRuns());
+        plugins.Add(new TenantRunCheck());
+        if (parts.Contexts.Tenants is not null)
+        {
+            plugins.Add(new SeenTenants(writes.Commits, node.Tasks));
+        }
+
+        plugins.Add(new EvictableRuns());
         plugins.Add(new SplitExpansion(parts.Threads.Slots), new SplitInterceptor(splits), splits);
         plugins.Add(
             new ManagedBatches(),

@@ -130,7 +130,7 @@ public sealed class BatchOracleTests
                 var json = JsonSerializer.SerializeToUtf8Bytes(work, WorkJson.Default.RandomWork);
                 var options = new MessageOptions
                 {
-                    OrderingKey = isOrdered ? "all" : null,
+                    OrderingKey = isOrdered ? $"all of {seed}" : null,
                     Headers = new Dictionary<string, string> { ["from"] = $"{number}" },
                 };
                 _ =

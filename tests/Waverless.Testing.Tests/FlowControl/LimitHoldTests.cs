@@ -19,8 +19,8 @@ public sealed class LimitHoldTests
     [Theory]
     [InlineData(1, false)]
     [InlineData(3, true)]
-    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.CircuitOpened, LogId.DeadLetter)]
-    public async Task A_poison_message_without_other_traffic_frees_its_ordering_key(
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.CircuitOpened, LogId.EventParked)]
+    public async Task A_poison_message_without_other_traffic_uses_its_attempts(
         int failures,
         bool perKey
     )
@@ -33,7 +33,7 @@ public sealed class LimitHoldTests
         await host.AdvanceAsync(11 * Hour);
         Assert.Empty(_runs);
 
-        await Assert.ThrowsAsync<FailedEventsException>(() => host.AdvanceAsync(5 * Hour));
+        await DropFailuresAsync(host, hours: 5);
 
         Assert.Equal(["a2"], _runs);
     }
@@ -138,7 +138,7 @@ public sealed class LimitHoldTests
     [Theory]
     [InlineData(3)]
     [InlineData(9)]
-    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.CircuitOpened, LogId.DeadLetter)]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.CircuitOpened, LogId.EventParked)]
     public async Task One_success_exposes_a_group_of_poison_messages(int count)
     {
         _failure = text => text[1] == '1' ? new IOException() : null;
@@ -148,11 +148,8 @@ public sealed class LimitHoldTests
         await host.AdvanceAsync(14 * Hour);
         Assert.Empty(_runs);
 
-        await Assert.ThrowsAsync<FailedEventsException>(async () =>
-        {
-            await host.Store("app").EnqueueTextAsync("send", "z2");
-            await host.AdvanceAsync(96 * Hour);
-        });
+        await host.Store("app").EnqueueTextAsync("send", "z2");
+        await DropFailuresAsync(host, hours: 96);
 
         Assert.Equal($"{keys}z", string.Concat(_runs.Order().Select(text => text[0])));
     }
@@ -216,8 +213,8 @@ public sealed class LimitHoldTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.CircuitOpened, LogId.DeadLetter)]
-    public async Task Poison_messages_without_any_success_are_reported_and_free_their_keys()
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.CircuitOpened, LogId.EventParked)]
+    public async Task Poison_messages_without_any_success_are_reported_and_use_their_attempts()
     {
         _failure = text => text[1] == '1' ? new IOException() : null;
         await using var host = await StartAsync(limit => limit.CircuitBreaker(3, 2 * Hour));
@@ -231,10 +228,29 @@ public sealed class LimitHoldTests
             StringComparison.Ordinal
         );
 
-        await Assert.ThrowsAsync<FailedEventsException>(() => host.AdvanceAsync(96 * Hour));
+        await DropFailuresAsync(host, hours: 96);
 
         Assert.Equal(["a2", "b2", "c2", "d2"], _runs.Order());
         Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync()).Status);
+    }
+
+    /// <summary>Advances the clock, and drops the parked messages after each hour.</summary>
+    private static async Task DropFailuresAsync(WaverlessTestHost host, int hours)
+    {
+        var dropped = 0;
+        for (var hour = 0; hour < hours; hour++)
+        {
+            try
+            {
+                await host.AdvanceAsync(Hour);
+            }
+            catch (FailedEventsException)
+            {
+                dropped += await host.DeadLetters.DropAllAsync(new() { Parked = true });
+            }
+        }
+
+        Assert.NotEqual(0, dropped);
     }
 
     /// <summary>The first letter of a text is its fairness key and its ordering key.</summary>

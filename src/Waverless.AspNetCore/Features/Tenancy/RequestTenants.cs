@@ -6,6 +6,7 @@ using Waverless.AspNetCore.Problems;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
+using Waverless.Nodes;
 using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Tenancy;
@@ -40,6 +41,23 @@ internal static class RequestTenants
     {
         var key = TenantRule.ForUser(tenants.OfRequest(http), AmbientTenant.As(tenants.IdType).Key);
         AmbientContext.BeginTenant(new(key, TenantAccess.Denied));
+    }
+
+    /// <summary>Like <see cref="RejectMissing"/>, and records the tenant of a host's endpoint.</summary>
+    public static Task? Admit(HttpContext http)
+    {
+        if (AmbientTenant.Current.Key is not { } tenant)
+        {
+            return RejectMissing(http);
+        }
+
+        var node = http.RequestServices.GetRequiredService<Node>();
+        if (node.IsReady)
+        {
+            node.Catalog.Plugins.Find<SeenTenants>()?.Add(node.Tenants.Respell(tenant)!);
+        }
+
+        return null;
     }
 
     /// <summary>Responds to a request without a tenant. Returns null if there is a tenant.</summary>

@@ -6,7 +6,7 @@ namespace Waverless.Tenancy;
 /// <summary>Lists, measures, exports, imports and erases the tenants of <c>UseTenants</c>.</summary>
 public interface ITenants
 {
-    /// <summary>Returns the ids of the tenants that have keys in any app, in ordinal order.</summary>
+    /// <summary>Returns the ids of the tenants that have keys or have had work, in ordinal order.</summary>
     /// <remarks>With <c>ListWith</c>, returns the ids that the host supplies instead.</remarks>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="InvalidOperationException">The caller does not work across tenants.</exception>

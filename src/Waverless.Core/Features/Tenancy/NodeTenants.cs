@@ -48,6 +48,7 @@ internal sealed class NodeTenants(
         await commits.OpenAsync(ready, app: null, ct);
         var began = commits.Lockouts.Version;
         var found = await TenantDirectory.ListAsync(commits.Engine, TenantApps(), ct);
+        await SeenTenants.ListAsync(commits.Engine, TenantApps(), found, ct);
 
         // An import deletes the keys before it writes them.
         foreach (var import in commits.Lockouts.ImportsSince(began))

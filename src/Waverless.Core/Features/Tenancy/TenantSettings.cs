@@ -68,7 +68,7 @@ internal sealed class TenantSettings : IAppsWithTenants
             )
             : default;
 
-    /// <summary>Returns the ids of all tenants. Null to find the tenants in the stored keys.</summary>
+    /// <summary>Returns the ids of all tenants. Null to find the tenants in the store.</summary>
     public Func<IServiceProvider, CancellationToken, Task<IEnumerable<string>>>? List { get; set; }
 
     /// <summary>Quota of each tenant in the apps that declare none. Null if unlimited.</summary>

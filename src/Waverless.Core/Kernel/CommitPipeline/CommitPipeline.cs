@@ -279,7 +279,7 @@ internal sealed class CommitPipeline(
             : engine.CommitAsync(partition, commit, ct);
         var settling = AddFollowUps(committing, finished, touched, origin.Cascade, delayed);
         var result = commit.HasTransfers
-            ? Queues.Order.AfterDeliveryAsync(partition, settling)
+            ? Queues.Order.AfterDeliveryAsync(partition, settling, origin.HasCaller)
             : settling;
         var mayMerge =
             delayed > 0 && built.Merger is not null && origin.IsRoot && commit.Transaction is null;
@@ -312,6 +312,8 @@ internal sealed class CommitPipeline(
             return new ValueTask<CommitResult>(overloaded);
         }
 
+        // The commit that ends the run of an event completes that event.
+        var hasCaller = commit.CompletionCount == 0;
         commit.Restamp(NowMs);
         if (SetMatcher.AddMissing(Catalog, partition.App, commit, limits) is { } invalid)
         {
@@ -335,7 +337,9 @@ internal sealed class CommitPipeline(
         var result = forwarded.AssignedBlob is { } named
             ? EndLeaseAsync(settling, named)
             : settling;
-        return commit.HasTransfers ? Queues.Order.AfterDeliveryAsync(partition, result) : result;
+        return commit.HasTransfers
+            ? Queues.Order.AfterDeliveryAsync(partition, result, hasCaller)
+            : result;
     }
 
     /// <summary>Applies a commit on another node, with the events of the version that both run.</summary>

@@ -118,6 +118,19 @@ internal sealed class EventRunner(
         }
     }
 
+    /// <summary>Postpones an event whose commit has an undelivered message, or splits its batch.</summary>
+    public void AwaitDelivery(FunctionLane lane, PendingEvent early, List<PendingEvent>? batch)
+    {
+        if (batch is { Count: > 1 })
+        {
+            SingleRuns.ReturnAll(lane, batch);
+            return;
+        }
+
+        const string Reason = "An ordered message of its commit has not reached its partition";
+        settlement.Postpone(lane, early, RerunReason.Unavailable, Reason);
+    }
+
     // A run with an outcome leaves its app only here. A stop then finds the completion in the buffer.
     private ValueTask SettleAsync(in EventWork work, EarlyEnd? end, in FunctionOutcome? outcome)
     {

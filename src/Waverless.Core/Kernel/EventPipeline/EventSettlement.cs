@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Diagnostics;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Events;
 
@@ -229,6 +230,8 @@ internal sealed class EventSettlement(
     private bool MustKeepOrder(FunctionLane lane, EventRecord record) =>
         SendOrder.IsOrdered(record)
         && !record.Has(EventTraits.Addressed | EventTraits.Merged)
+        // Without a partition key, equal ordering keys can belong to different tenants.
+        && !UnreadableKeys.LacksKey(record)
         && !(
             parts.Catalog.Current.TryFind(lane.Address.App, lane.Function, out var function)
             && function.Manifest.BuiltInFor is not null

@@ -246,12 +246,21 @@ internal sealed class LaneDispatcher(
 
     private async ValueTask RunAfterSendsAsync(EventRun run, ThreadWaiter? waiter)
     {
-        await waiter.On(
+        var early = await waiter.On(
             parts.Order.WaitAsync(run.Batch ?? [run.Event], run.Lane.Partition.FirstLiveRevision)
         );
-        if (!run.Lane.Partition.Ownership.HasEnded)
+        if (run.Lane.Partition.Ownership.HasEnded)
+        {
+            return;
+        }
+
+        if (early is null)
         {
             await RunNowAsync(run, waiter);
+        }
+        else
+        {
+            runner.AwaitDelivery(run.Lane, early, run.Batch);
         }
     }
 

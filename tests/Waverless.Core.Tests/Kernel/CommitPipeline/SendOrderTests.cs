@@ -21,7 +21,7 @@ public sealed class SendOrderTests
     public SendOrderTests() => AddApps(_sim.App);
 
     [Fact]
-    [ExpectsLog(LogId.BookkeepingRefused, LogId.OrderNotKept)]
+    [ExpectsLog(LogId.BookkeepingRefused, LogId.DeliveryLate)]
     public void A_failing_receiver_delays_one_send_and_other_receivers_keep_their_order() =>
         _sim.Run(async () =>
         {
@@ -30,11 +30,15 @@ public sealed class SendOrderTests
             node.Engine.Fault = (p, _) => p.App == "a" ? Full : null;
             for (var n = 0; n < 300; n++)
             {
-                Assert.True((await store.CommitAsync(Indirect("a", n))).IsCommitted);
+                Assert.Equal(
+                    CommitStatus.Unknown,
+                    (await store.CommitAsync(Indirect("a", n))).Status
+                );
                 await store.CommitAsync(n % 2 == 0 ? Indirect("b", n) : Direct("b", n));
             }
 
-            Assert.InRange(_sim.Time.GetElapsedTime(since) / SendOrder.DeliveryTimeout, 1, 1.1);
+            var timeout = SendOrder.DeliveryTimeout + SendOrder.LateTimeout;
+            Assert.InRange(_sim.Time.GetElapsedTime(since) / timeout, 1, 1.1);
             await AssertReceivedAsync("b", 300);
             await _sim.UntilAsync(() =>
                 node.Node.Health.Failing.Any(work => work.Kind == QueueWork.Outbox)
@@ -47,6 +51,70 @@ public sealed class SendOrderTests
             await store.CommitAsync(Direct("a", 301));
             await AssertReceivedAsync("a", 302);
             Assert.Empty(node.Node.Health.Failing);
+        });
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(4)]
+    [InlineData(20)]
+    [InlineData(45)]
+    [ExpectsLog(LogId.BookkeepingRefused, LogId.DeliveryLate)]
+    public void A_send_succeeds_only_when_a_slow_partition_has_stored_its_message(int seconds) =>
+        _sim.Run(async () =>
+        {
+            var node = await _sim.BootAsync();
+            RefuseDeliveries(node, TimeSpan.FromSeconds(seconds));
+            var batch = Indirect("a", 0);
+            batch.IdempotencyKey = "once";
+
+            var result = await node.Store("from").CommitAsync(batch);
+            Assert.Equal(
+                seconds < 30 ? CommitStatus.Committed : CommitStatus.Unknown,
+                result.Status
+            );
+            while (!result.IsCommitted)
+            {
+                await _sim.DelayAsync(1_000);
+                await Record.ExceptionAsync(async () =>
+                    result = await node.Store("from").CommitAsync(batch)
+                );
+            }
+
+            await node.Store("from").CommitAsync(Direct("a", 1));
+            await AssertReceivedAsync("a", 2);
+        });
+
+    [Fact]
+    [ExpectsLog(LogId.BookkeepingRefused, LogId.DeliveryLate)]
+    public void An_event_whose_message_is_late_ends_once_and_holds_back_the_events_of_its_commit() =>
+        _sim.Run(async () =>
+        {
+            var node = await _sim.BootAsync();
+            RefuseDeliveries(node, TimeSpan.FromMinutes(1));
+
+            await node.Store("from").EnqueueTextAsync("fork", "");
+
+            await AssertReceivedAsync("a", 2);
+            await node.DrainedAsync("from");
+            Assert.Equal([0, 1], _received["a"]);
+        });
+
+    [FullRunFact]
+    [ExpectsLog(LogId.BookkeepingRefused, LogId.DeliveryLate)]
+    public void A_restart_does_not_release_the_events_of_a_late_message() =>
+        _sim.Run(async () =>
+        {
+            var node = await _sim.BootAsync();
+            RefuseDeliveries(node, TimeSpan.FromMinutes(1));
+            await node.Store("from").EnqueueTextAsync("fork", "");
+            await _sim.DelayAsync(10_000);
+
+            node.Crash();
+            node = _sim.Build();
+            RefuseDeliveries(node, TimeSpan.FromSeconds(20));
+            await node.StartAsync();
+
+            await AssertReceivedAsync("a", 2);
         });
 
     [Fact]
@@ -107,7 +175,7 @@ public sealed class SendOrderTests
         });
 
     [FullRunFact]
-    [ExpectsLog(LogId.BookkeepingRefused, LogId.OrderNotKept)]
+    [ExpectsLog(LogId.BookkeepingRefused, LogId.DeliveryLate)]
     public void A_long_outbox_keeps_its_order_across_a_restart() =>
         _sim.Run(async () =>
         {
@@ -143,7 +211,10 @@ public sealed class SendOrderTests
             var since = sim.Loop.Clock.GetTimestamp();
             for (var n = 0; n < 20; n++)
             {
-                await node.On(async () => await node.Store("from").CommitAsync(Indirect(app, n)));
+                var result = await node.On(async () =>
+                    await node.Store("from").CommitAsync(Indirect(app, n))
+                );
+                Assert.Equal(CommitStatus.Unknown, result.Status);
             }
 
             Assert.InRange(sim.Loop.Clock.GetElapsedTime(since).TotalSeconds, 0, 0.2);
@@ -168,6 +239,17 @@ public sealed class SendOrderTests
                 : null;
     }
 
+    private void RefuseDeliveries(SimNode node, TimeSpan duration)
+    {
+        var end = _sim.Time.GetUtcNow() + duration;
+        node.Engine.Fault = (_, commit) =>
+            commit.Read().TryRead(out var first)
+            && first.Tag == CommitTag.Accept
+            && _sim.Time.GetUtcNow() < end
+                ? Full
+                : null;
+    }
+
     private void AddApps(Func<string, TestApp> add)
     {
         static Task SendAsync(ScriptCall call) =>
@@ -177,6 +259,11 @@ public sealed class SendOrderTests
                 "relay",
                 f => f.OnMessage().Sends("a/take").Commit(CommitMode.Immediate),
                 SendAsync
+            )
+            .Function(
+                "fork",
+                f => f.OnMessage().Sends("a/take").Sends("from/relay").Commit(CommitMode.Atomic),
+                call => call.CommitAsync(Direct("a", 0).Enqueue("relay", "1"u8))
             )
             .Function("send", f => f.Post().Sends("a/take").Commit(CommitMode.Atomic), SendAsync);
         foreach (var (app, numbers) in _received)

@@ -20,7 +20,7 @@ public sealed class ContinuedJobTests : JobHost
         Assert.Equal((JobState.Waiting, 0, null), (waiting.State, waiting.Attempts, waiting.Error));
         Assert.Empty(Runs);
 
-        await Host.AdvanceAsync(TimeSpan.FromSeconds(60 + 15 + 15));
+        await Host.AdvanceAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(["first", "sort 2", "third"], Runs);
         Assert.Equal(1, (await FindAsync(third)).Attempts);
     }
@@ -111,6 +111,74 @@ public sealed class ContinuedJobTests : JobHost
 
         Assert.Null(await Jobs.FindAsync(first.Id));
         Assert.Equal(JobState.Succeeded, (await RunAsync(second)).State);
+    }
+
+    [Theory]
+    [InlineData(JobState.Succeeded)]
+    [InlineData(JobState.Failed)]
+    [InlineData(JobState.Cancelled)]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
+    public async Task A_job_after_any_outcome_starts_when_its_predecessor_ends(JobState outcome)
+    {
+        Runs.Failures = outcome == JobState.Failed ? 3 : 0;
+        var first = await Jobs.EnqueueAsync(ScannerJobs.Flaky("first"), InOneHour);
+        var second = await Jobs.EnqueueAsync(
+            ShelfJobs.Sort(2),
+            new() { After = first, AfterAnyOutcome = true }
+        );
+        Assert.Equal(JobState.Waiting, (await RunAsync(second)).State);
+
+        if (outcome == JobState.Cancelled)
+        {
+            await Jobs.CancelAsync(first);
+        }
+
+        await Record.ExceptionAsync(() => Host.AdvanceAsync(TimeSpan.FromHours(4)));
+        var (before, after) = (await FindAsync(first), await FindAsync(second));
+        Assert.Equal((outcome, JobState.Succeeded), (before.State, after.State));
+        Assert.Equal(before.EndedAt, after.StartedAt);
+    }
+
+    [Fact]
+    public async Task Any_outcome_without_a_predecessor_is_refused()
+    {
+        var refused = await Assert.ThrowsAsync<ArgumentException>(() =>
+            Jobs.EnqueueAsync(ShelfJobs.Sort(2), new() { AfterAnyOutcome = true })
+        );
+
+        Assert.Contains("After is null", refused.Message);
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(6, false)]
+    [InlineData(0, true)]
+    [InlineData(6, true)]
+    public async Task A_status_stays_while_a_delayed_or_paused_job_waits_and_expires_afterwards(
+        int ageInDays,
+        bool isPaused
+    )
+    {
+        var first = await RunAsync(await Jobs.EnqueueAsync(ScannerJobs.Flaky("first")));
+        await Host.AdvanceAsync(TimeSpan.FromDays(ageInDays));
+        var library = Waverless.Flow.FlowTarget.ForApp("library");
+        if (isPaused)
+        {
+            await Host.Flow.PauseAsync(library);
+        }
+
+        var second = await Jobs.EnqueueAsync(
+            ShelfJobs.Sort(2),
+            new() { After = first.Id, Delay = TimeSpan.FromDays(isPaused ? 0 : 17) }
+        );
+        await Host.AdvanceAsync(TimeSpan.FromDays(16));
+        Assert.Equal(JobState.Succeeded, (await FindAsync(first.Id)).State);
+
+        await Host.Flow.ResumeAsync(library);
+        await Host.AdvanceAsync(TimeSpan.FromDays(1));
+        Assert.Equal(JobState.Succeeded, (await FindAsync(second)).State);
+        await Host.AdvanceAsync(TimeSpan.FromDays(8));
+        Assert.Null(await Jobs.FindAsync(first.Id));
     }
 
     [Fact]

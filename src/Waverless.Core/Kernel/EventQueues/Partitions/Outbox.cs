@@ -98,6 +98,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     }
 
     /// <summary>Waits for the ordered messages of a commit that may not have been announced yet.</summary>
+    /// <exception cref="StorageException">The messages have not arrived.</exception>
     public async ValueTask WaitForDeliveryAsync(ulong revision)
     {
         try
@@ -116,7 +117,10 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             // The sending loop reports the failure, and announced commits are still awaited.
         }
 
-        await parts.Order.WhenDelivered(source, revision);
+        if (!await parts.Order.WaitForCallerAsync(source, revision))
+        {
+            throw SendOrder.Undelivered(source);
+        }
     }
 
     /// <summary>Starts sending events. Called when new events have been added.</summary>
@@ -164,6 +168,19 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
                 await Task.Yield();
             }
         } while (!IsStopped && Interlocked.CompareExchange(ref _state, 0, 1) != 1);
+        ReportIfDrained();
+    }
+
+    private void ReportIfDrained()
+    {
+        var sent = _readThrough.Revision;
+        lock (_lock)
+        {
+            if (_lagging.Count == 0 && Volatile.Read(ref _state) == 0 && !IsStopped)
+            {
+                parts.Order.Drained(source, sent);
+            }
+        }
     }
 
     /// <summary>Sends one page of events. Returns whether there may be more.</summary>
@@ -269,6 +286,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
 
         // The route is no longer late, even if its events were erased or have moved to another node.
         parts.Order.Delivered(source, target, []);
+        ReportIfDrained();
         ClearHealth();
     }
 

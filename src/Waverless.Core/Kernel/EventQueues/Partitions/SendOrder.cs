@@ -8,24 +8,30 @@ namespace Waverless.Events;
 /// Tracks the commits whose ordered messages have not reached their partitions. The writer and the events of
 /// such a commit wait, so that their later messages cannot arrive first. Thread-safe.
 /// </summary>
-/// <remarks>A delivery runs no function and takes no lock, so these waits form no cycle.</remarks>
+/// <remarks>
+/// A delivery runs no function and takes no lock, so these waits form no cycle. A commit that is still
+/// undelivered after <see cref="DeliveryTimeout"/> passes to <see cref="LateSends"/>.
+/// </remarks>
 /// <param name="tasks">Runs the checks.</param>
 /// <param name="delays">Clock of the timeout, which also runs in the test host.</param>
 /// <param name="peers">The other nodes. Null without a cluster.</param>
-/// <param name="metrics">Counts the messages that can be overtaken.</param>
+/// <param name="engine">Contains the outboxes.</param>
 /// <param name="logger">Receives the warnings about late targets.</param>
 /// <param name="stopping">Ends all waits.</param>
 internal sealed class SendOrder(
     BackgroundTasks tasks,
     TimeProvider delays,
     IOutboxPeers? peers,
-    EventMetrics metrics,
+    IStorageEngine engine,
     ILogger logger,
     CancellationToken stopping
 )
 {
-    /// <summary>Longest wait for a target. Shorter than the timeout of a forwarded commit.</summary>
+    /// <summary>Longest time for which an event waits for a target without giving up its slot.</summary>
     public static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>Time for which callers continue to wait after a target has become late.</summary>
+    public static readonly TimeSpan LateTimeout = TimeSpan.FromSeconds(27);
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
 
@@ -34,7 +40,9 @@ internal sealed class SendOrder(
     private readonly Lock _lock = new();
     private readonly Dictionary<(PartitionId Source, ulong Revision), OpenSend> _open = [];
 
-    // Routes whose messages are not awaited until their next delivery. A null source stands for all.
+    private readonly LateSends _lateSends = new(tasks, engine, peers);
+
+    // Routes whose messages are late at once, until their next delivery. A null source stands for all.
     private readonly HashSet<(PartitionId? Source, PartitionId Target)> _late = [];
     private volatile bool _hasOpen;
     private volatile bool _hasLate;
@@ -46,46 +54,76 @@ internal sealed class SendOrder(
         record is { Kind: EventKind.Message, OrderingKey.IsEmpty: false }
         && !record.Has(EventTraits.Replies);
 
-    /// <summary>Returns a task that completes when a commit has no awaited messages. Never fails.</summary>
-    public Task WhenDelivered(PartitionId source, ulong revision)
-    {
-        if (!_hasOpen)
-        {
-            return Task.CompletedTask;
-        }
+    /// <summary>Returns the error for a reader of a commit whose ordered messages have not arrived.</summary>
+    public static StorageException Undelivered(PartitionId source) =>
+        new(StorageError.Unavailable, Describe(source));
 
-        lock (_lock)
-        {
-            return _open.GetValueOrDefault((source, revision))?.Task ?? Task.CompletedTask;
-        }
+    /// <summary>Returns whether the ordered messages of a commit arrive before they count as late.</summary>
+    public async ValueTask<bool> IsDeliveredAsync(PartitionId source, ulong revision)
+    {
+        await WhenClosed(source, revision);
+        return !_lateSends.MayContain(source, revision)
+            || await _lateSends.HasArrivedAsync(source, revision);
     }
 
+    /// <summary>Waits for a commit on behalf of code that can send further messages afterwards.</summary>
+    /// <returns>False if the messages have not arrived.</returns>
+    public async ValueTask<bool> WaitForCallerAsync(PartitionId source, ulong revision) =>
+        await IsDeliveredAsync(source, revision)
+        || (
+            _lateSends.PatienceOf(source) is { Ticks: > 0 } patience
+            && await new Poll(delays, CheckInterval) { Timeout = patience }.RepeatAsync(
+                () => IsDeliveredAsync(source, revision),
+                isDelivered => isDelivered || stopping.IsCancellationRequested
+            )
+        );
+
     /// <summary>Returns the result of a commit when its ordered messages have arrived.</summary>
+    /// <param name="source">Partition of the commit.</param>
+    /// <param name="committing">The commit.</param>
+    /// <param name="hasCaller">
+    /// Whether code continues with the result, and therefore gets <see cref="CommitStatus.Unknown"/> if the
+    /// messages do not arrive. The run of an event would be repeated, and ends without them instead.
+    /// </param>
     public async ValueTask<CommitResult> AfterDeliveryAsync(
         PartitionId source,
-        ValueTask<CommitResult> committing
+        ValueTask<CommitResult> committing,
+        bool hasCaller
     )
     {
         var result = await committing;
-        if (result.IsCommitted)
+        if (!result.IsCommitted)
         {
-            await WhenDelivered(source, result.Revision.Number);
+            return result;
         }
 
-        return result;
+        if (!hasCaller)
+        {
+            await WhenClosed(source, result.Revision.Number);
+            return result;
+        }
+
+        return await WaitForCallerAsync(source, result.Revision.Number)
+            ? result
+            : new(CommitStatus.Unknown, default, Reason: Describe(source));
     }
 
     /// <summary>Returns whether an event, or a batch that it begins, needs <see cref="WaitAsync"/>.</summary>
-    public bool MayWait(PendingEvent first) => _hasOpen || first.MayHaveDuplicate;
+    public bool MayWait(PendingEvent first) =>
+        _hasOpen || first.MayHaveDuplicate || !_lateSends.IsEmpty;
 
     /// <summary>Waits for the ordered messages of the commits that have created events.</summary>
     /// <param name="events">Events of one partition.</param>
     /// <param name="firstLiveRevision">First commit with events that this owner has applied.</param>
-    public async ValueTask WaitAsync(IReadOnlyList<PendingEvent> events, ulong firstLiveRevision)
+    /// <returns>An event that must not start yet. Null if all can start.</returns>
+    public async ValueTask<PendingEvent?> WaitAsync(
+        IReadOnlyList<PendingEvent> events,
+        ulong firstLiveRevision
+    )
     {
         foreach (var pending in events)
         {
-            // The former owner may have held the event. No event is held for longer than the timeout.
+            // The former owner may have held the event.
             var id = pending.Id;
             if (
                 pending.Position.Revision < firstLiveRevision
@@ -101,11 +139,19 @@ internal sealed class SendOrder(
                 }
             }
 
-            await WhenDelivered(id.Source, id.Revision);
+            if (!await IsDeliveredAsync(id.Source, id.Revision))
+            {
+                return pending;
+            }
         }
+
+        return null;
     }
 
-    /// <summary>Returns whether the messages of a route are not awaited.</summary>
+    /// <inheritdoc cref="LateSends.Drained"/>
+    public void Drained(PartitionId source, ulong revision) => _lateSends.Drained(source, revision);
+
+    /// <summary>Returns whether the messages of a route count as late at once.</summary>
     public bool IsLate(PartitionId source, PartitionId target)
     {
         if (!_hasLate)
@@ -129,15 +175,15 @@ internal sealed class SendOrder(
                 Open(source, place.Revision).Targets[place.Ordinal] = target;
                 return;
             }
-        }
 
-        metrics.Unordered(target.App);
+            _lateSends.Add(source, place.Revision, PatienceFor(target));
+        }
     }
 
     /// <summary>Returns the commits of events that wait for further messages. Null if none does.</summary>
     public List<ulong>? FindOpen(PartitionId source, List<EventPosition> events)
     {
-        if (!_hasOpen || peers is null)
+        if ((!_hasOpen && _lateSends.IsEmpty) || peers is null)
         {
             return null;
         }
@@ -148,8 +194,11 @@ internal sealed class SendOrder(
             foreach (var commit in events.GroupBy(position => position.Revision))
             {
                 if (
-                    _open.GetValueOrDefault((source, commit.Key))?.Targets is { } targets
-                    && commit.Count(one => targets.ContainsKey(one.Ordinal)) < targets.Count
+                    _lateSends.MayContain(source, commit.Key)
+                    || (
+                        _open.GetValueOrDefault((source, commit.Key))?.Targets is { } targets
+                        && commit.Count(one => targets.ContainsKey(one.Ordinal)) < targets.Count
+                    )
                 )
                 {
                     (revisions ??= []).Add(commit.Key);
@@ -193,6 +242,27 @@ internal sealed class SendOrder(
                     End(send);
                 }
             }
+        }
+    }
+
+    private static string Describe(PartitionId source) =>
+        $"A commit in partition {source} is stored, but a message with an ordering key has not reached its "
+        + "partition, so a later send could overtake it. Repeat the operation with its idempotency key when "
+        + "that partition is available.";
+
+    private TimeSpan PatienceFor(PartitionId target) =>
+        peers?.IsDown(target) == true ? default : LateTimeout;
+
+    private Task WhenClosed(PartitionId source, ulong revision)
+    {
+        if (!_hasOpen)
+        {
+            return Task.CompletedTask;
+        }
+
+        lock (_lock)
+        {
+            return _open.GetValueOrDefault((source, revision))?.Task ?? Task.CompletedTask;
         }
     }
 
@@ -242,6 +312,7 @@ internal sealed class SendOrder(
                 send.Age += CheckInterval;
                 if (stopping.IsCancellationRequested)
                 {
+                    _lateSends.Add(send.Source, send.Revision, patience: default);
                     End(send);
                 }
                 else if (peers?.HasOpened(send.Source) != false)
@@ -256,6 +327,7 @@ internal sealed class SendOrder(
                 {
                     if (send.IsKnown)
                     {
+                        _lateSends.AddRemote(send.Source, send.Revision);
                         Warn(send.Source);
                     }
 
@@ -281,7 +353,7 @@ internal sealed class SendOrder(
                 }
 
                 _hasLate = true;
-                metrics.Unordered(target.App);
+                _lateSends.Add(send.Source, send.Revision, PatienceFor(target));
                 send.Targets.Remove(ordinal);
             }
         }
@@ -298,7 +370,7 @@ internal sealed class SendOrder(
         if (_warnedAt is not { } last || delays.GetElapsedTime(last) >= WarningInterval)
         {
             _warnedAt = delays.GetTimestamp();
-            Log.OrderNotKept(logger, late);
+            Log.DeliveryLate(logger, late);
         }
     }
 
@@ -353,8 +425,8 @@ internal interface IOutboxPeers
     bool IsDown(PartitionId partition);
 
     /// <summary>
-    /// Awaits <see cref="SendOrder.WhenDelivered"/> on the owner of a partition. Returns false if no other
-    /// node has responded.
+    /// Awaits <see cref="SendOrder.IsDeliveredAsync"/> on the owner of a partition. Also returns false if no
+    /// other node has responded.
     /// </summary>
     ValueTask<bool> WaitForDeliveryAsync(PartitionId source, ulong revision);
 }

@@ -156,10 +156,10 @@ internal static partial class Log
         1118,
         LogLevel.Warning,
         "Partition {Partition} has not confirmed the delivery of ordered messages in time. The messages "
-            + "stay stored, but later messages from other partitions can overtake them. Check that the "
-            + "partition is available and not full."
+            + "stay stored, and their senders wait or get the status Unknown. Check that the partition is "
+            + "available and not full."
     )]
-    public static partial void OrderNotKept(ILogger logger, PartitionId partition);
+    public static partial void DeliveryLate(ILogger logger, PartitionId partition);
 
     [LoggerMessage(
         1130,

@@ -44,6 +44,10 @@ internal static class UnreadableKeys
 
     public static bool IsMarked(Message message) => message.Request.Span.SequenceEqual(Tag);
 
+    /// <summary>Returns whether a stored message is marked, and still has no partition key.</summary>
+    public static bool LacksKey(EventRecord record) =>
+        record.PartitionKey is null && record.Key.Span.SequenceEqual(Tag);
+
     /// <summary>Returns why an event must not run. Null if it is unmarked or has a valid key now.</summary>
     public static string? FindError(DeployedApp app, string function, EventRecord record)
     {
