@@ -50,8 +50,8 @@ internal static class ScriptJson
 
         var codec = CodecOf(type);
         var json = isSubtype
-            ? codec.WritePayload(value, isDeclared: true, LossPolicy.Refuse)
-            : codec.Write(value, LossPolicy.Refuse);
+            ? codec.WritePayload(value, isDeclared: true, LossPolicy.ForScripts)
+            : codec.Write(value, LossPolicy.ForScripts);
 
         // The serializer writes the replacement character for half of a surrogate pair.
         if (json.AsSpan().IndexOf(@"\uFFFD"u8) >= 0)

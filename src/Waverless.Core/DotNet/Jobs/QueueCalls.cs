@@ -95,18 +95,24 @@ public static class QueueCalls
         ArgumentNullException.ThrowIfNull(caller);
         ArgumentNullException.ThrowIfNull(input);
         caller.EnsureAnonymous(function);
-        var payload = input.ToPayload(
-            LossPolicy.RefuseStale,
-            caller.PeerOf(FunctionAddress.Parse(function)),
-            output
-        );
-        return payload.Reader is null
-            ? (
-                payload.Bytes.ToArray(),
-                payload.ContentType is { } type && JsonSyntax.IsJsonType(type)
-            )
-            : throw new NotSupportedException(
+        var address = FunctionAddress.Parse(function);
+        var payload = input.ToPayload(LossPolicy.RefuseStale, caller.PeerOf(address), output);
+        if (payload.Reader is not null)
+        {
+            throw new NotSupportedException(
                 $"A message to '{function}' requires the payload as bytes, not as a stream."
             );
+        }
+
+        var bytes = payload.Bytes.ToArray();
+        if (
+            input.JsonType is { } sent
+            && caller.ReceiverOf(address).FindUnreadable(sent, bytes) is { } error
+        )
+        {
+            throw new NotSupportedException(error);
+        }
+
+        return (bytes, payload.ContentType is { } type && JsonSyntax.IsJsonType(type));
     }
 }

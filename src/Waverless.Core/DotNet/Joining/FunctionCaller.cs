@@ -248,6 +248,9 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
     internal ScriptPeer PeerOf(FunctionAddress callee) =>
         ScriptPeer.Of((Context?.Host as INodeHost)?.Catalog ?? Catalog, callee);
 
+    internal PayloadReceiver ReceiverOf(FunctionAddress callee) =>
+        PayloadReceiver.Of((Context?.Host as INodeHost)?.Catalog ?? Catalog, callee);
+
     /// <summary>Like <see cref="CallResponse.ReadAny"/>, but decodes a script's text and bytes.</summary>
     internal T ReadAny<T>(FunctionAddress callee, InvocationResult result, JsonTypeInfo<T>? type) =>
         type is null && result is not T && IsNull(callee, result) ? default!

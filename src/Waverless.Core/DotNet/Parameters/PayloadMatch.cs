@@ -76,6 +76,12 @@ internal sealed class PayloadMatch(
             : null;
     }
 
+    /// <inheritdoc cref="PayloadReceiver.FindUnreadable"/>
+    public string? FindUnreadable(Type sent, ReadOnlySpan<byte> json) =>
+        sent == _type?.Type && Readability.FindError(_type, json) is { } error
+            ? $"A {TypeText.Of(sent)} cannot be sent to '{address}', because {error}"
+            : null;
+
     private string? Find(JsonTypeInfo? writer, ReadOnlyMemory<byte> json)
     {
         using var document = Parse(json);

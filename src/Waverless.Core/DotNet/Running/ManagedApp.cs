@@ -68,6 +68,12 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         function < functions.Length ? functions[function].PayloadMatch.Find(sent, json) : null;
 
     /// <inheritdoc/>
+    public string? FindUnreadable(int function, Type sent, ReadOnlySpan<byte> json) =>
+        function < functions.Length
+            ? functions[function].PayloadMatch.FindUnreadable(sent, json)
+            : null;
+
+    /// <inheritdoc/>
     public JsonTypeInfo<T> ContractOf<T>(in InvocationResult result, JsonTypeInfo<T> declared) =>
         environment.Contracts.ContractOf(result, declared);
 

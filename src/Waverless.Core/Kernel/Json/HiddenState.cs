@@ -154,6 +154,9 @@ internal static class HiddenState
                 )
         );
 
+    public static bool IsOfFramework(Type type) =>
+        type.Namespace?.Split('.')[0] is "System" or "Microsoft";
+
     public static bool IsLazy(Type type) => type is { Namespace: "System", Name: "Lazy`1" };
 
     /// <summary>Returns whether a subtype is generated at run time.</summary>
@@ -183,7 +186,7 @@ internal static class HiddenState
 
         var members = (
             from owner in ClassesOf(info.Type)
-            where owner.Namespace?.Split('.')[0] is not ("System" or "Microsoft")
+            where !IsOfFramework(owner)
             from member in owner.GetMembers(Own & ~BindingFlags.NonPublic)
             let state = member is PropertyInfo one ? BackingFieldOf(one) : member as FieldInfo
             where
@@ -232,7 +235,7 @@ internal static class HiddenState
     public static ContractTraits CheckSkippedProperties(JsonTypeInfo info)
     {
         var skipped = ClassesOf(info.Type)
-            .Where(owner => owner.Namespace?.Split('.')[0] is not ("System" or "Microsoft"))
+            .Where(owner => !IsOfFramework(owner))
             .SelectMany(owner =>
                 RuntimeFeature.IsDynamicCodeSupported ? owner.GetProperties(Own) : []
             )
@@ -247,9 +250,14 @@ internal static class HiddenState
                 && !(state.IsInitOnly && state.FieldType == typeof(object))
             )
             {
-                var loss =
-                    $"This {info.Type.Name} loses '{property.DeclaringType!.Name}.{property.Name}' in JSON. "
-                    + "Give the property a public getter and its own name. To omit it, add [JsonIgnore].";
+                var name = $"{property.DeclaringType!.Name}.{property.Name}";
+                var loss = new Loss(
+                    $"This {info.Type.Name} loses '{name}' in JSON. Give the property a public getter and "
+                        + "its own name. To omit it, add [JsonIgnore]."
+                )
+                {
+                    WasAccepted = true,
+                };
                 info.OnSerializing += value =>
                     WriteScope.Current?.Hide(loss, state.GetValue(value));
                 traits = ContractTraits.IsChanged;
@@ -357,12 +365,12 @@ internal static class HiddenState
     /// Returns the private field that is named after a property, such as <c>_items</c> for <c>Items</c>.
     /// Null if there is none.
     /// </summary>
-    private static FieldInfo? FieldOf(PropertyInfo property)
+    public static FieldInfo? FieldOf(PropertyInfo property)
     {
         if (
             !RuntimeFeature.IsDynamicCodeSupported
             || property.DeclaringType is not { } owner
-            || owner.Namespace?.Split('.')[0] is "System" or "Microsoft"
+            || IsOfFramework(owner)
         )
         {
             return null;

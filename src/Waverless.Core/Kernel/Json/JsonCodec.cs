@@ -440,6 +440,7 @@ internal sealed class JsonCodec
         }
 
         losses.Report(scope?.FindHiddenLoss(ofCopy));
+        losses.Report(losses.IncludesPrivate ? scope?.FindPrivateLoss(ofCopy) : null);
         losses.Report(stale?.Found);
 
         JsonNode? Parse(byte[] text) =>

@@ -4,17 +4,24 @@ namespace Waverless.Serialization;
 /// <param name="report">Receives each loss.</param>
 internal sealed class LossPolicy(Action<Loss> report)
 {
-    /// <summary>Throws <see cref="NotSupportedException"/>.</summary>
-    public static LossPolicy RefuseAll { get; } =
-        new(static loss => throw new NotSupportedException(loss.Message));
-
     /// <summary>Refuses all losses, and get-only members that can be outdated.</summary>
     public static LossPolicy RefuseStale { get; } =
-        new(static loss => throw new NotSupportedException(loss.Message)) { IncludesStale = true };
+        new(Throw)
+        {
+            IsStrict = true,
+            IncludesStale = true,
+            IncludesPrivate = true,
+        };
 
-    /// <summary>Refuses the losses that 1.1.0 refused, for scripts and its workflows.</summary>
-    public static LossPolicy Refuse { get; } =
-        new(static loss => RefuseAll.Report(loss.WasAccepted ? null : loss));
+    /// <summary>Refuses the losses that 1.4.0 refused in workflows, for the runs that it began.</summary>
+    public static LossPolicy RefuseAll { get; } = new(Throw) { IsStrict = true };
+
+    /// <summary>Refuses the losses that 1.1.0 refused, for its workflows.</summary>
+    public static LossPolicy Refuse { get; } = new(ThrowUnlessAccepted) { IsStrict = true };
+
+    /// <summary>Refuses the same losses as <see cref="Refuse"/>, and those of private fields.</summary>
+    public static LossPolicy ForScripts { get; } =
+        new(ThrowUnlessAccepted) { IsStrict = true, IncludesPrivate = true };
 
     /// <summary>Writes values without checking them.</summary>
     public static LossPolicy Ignore { get; } = new(static _ => { });
@@ -25,15 +32,32 @@ internal sealed class LossPolicy(Action<Loss> report)
     /// <summary>Whether the policy receives the losses with <see cref="Loss.IsStale"/>.</summary>
     public bool IncludesStale { get; init; }
 
+    /// <summary>Whether the policy receives the losses with <see cref="Loss.IsPrivate"/>.</summary>
+    public bool IncludesPrivate { get; init; }
+
     /// <summary>Whether omissions throw too.</summary>
-    public bool IsStrict => this == Refuse || this == RefuseAll || this == RefuseStale;
+    public bool IsStrict { get; private init; }
 
     /// <summary>Reports a loss. Null has no effect.</summary>
     public void Report(Loss? loss)
     {
-        if (loss is not null && (IncludesStale || !loss.IsStale))
+        if (
+            loss is not null
+            && (IncludesStale || !loss.IsStale)
+            && (IncludesPrivate || !loss.IsPrivate)
+        )
         {
             report(loss);
+        }
+    }
+
+    private static void Throw(Loss loss) => throw new NotSupportedException(loss.Message);
+
+    private static void ThrowUnlessAccepted(Loss loss)
+    {
+        if (!loss.WasAccepted)
+        {
+            Throw(loss);
         }
     }
 }
@@ -49,13 +73,16 @@ internal sealed record Loss(string Message, bool IsCorruption = false)
     /// <summary>Whether the JSON keeps a get-only member that can be outdated.</summary>
     public bool IsStale { get; init; }
 
+    /// <summary>Whether the JSON lacks a field that no public member shows.</summary>
+    public bool IsPrivate { get; init; }
+
     /// <summary>Returns the first corruption, or else the first loss. Null if there is none.</summary>
     public static Loss? Worst(params IEnumerable<Loss?> losses) =>
         losses
             .OfType<Loss>()
             .MaxBy(loss =>
                 loss.IsCorruption ? 2
-                : loss.IsStale ? -1
+                : loss.IsStale || loss.IsPrivate ? -1
                 : loss.WasAccepted ? 0
                 : 1
             );

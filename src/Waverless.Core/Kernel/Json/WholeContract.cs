@@ -232,6 +232,7 @@ internal sealed class WholeContract
         }
 
         traits |= HiddenState.CheckOpaque(info) | HiddenState.CheckSkippedProperties(info);
+        traits |= PrivateFields.Check(info);
         return
             (hasReadOnly && HiddenState.CanHaveMoreFields(info.Type, restored))
             || info.Properties.Any(property => IsPopulated(property, info))

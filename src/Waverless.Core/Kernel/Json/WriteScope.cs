@@ -8,7 +8,7 @@ internal sealed class WriteScope : IDisposable
 {
     private readonly WriteScope? _outer = Current;
     private List<(string Loss, bool CanBeRebuilt, Type? Damaged, string? Content)>? _omitted;
-    private List<(string Loss, object? Value)>? _hidden;
+    private List<(Loss Loss, object? Value)>? _hidden;
 
     public WriteScope() => Current = this;
 
@@ -47,15 +47,50 @@ internal sealed class WriteScope : IDisposable
     }
 
     /// <summary>Records a value that JSON lacks. It is lost unless a copy has the same value.</summary>
-    public void Hide(string loss, object? value) => (_hidden ??= []).Add((loss, value));
+    public void Hide(Loss loss, object? value) => (_hidden ??= []).Add((loss, value));
 
     /// <summary>Returns a hidden value that differs in a copy. Null if there is none.</summary>
     public Loss? FindHiddenLoss(WriteScope? copy) =>
         _hidden
-            ?.Zip(copy?._hidden ?? [])
+            ?.Where(one => !one.Loss.IsPrivate)
+            .Zip(copy?._hidden?.Where(one => !one.Loss.IsPrivate) ?? [])
             .Where(pair => !AreEqual(pair.First.Value, pair.Second.Value))
-            .Select(pair => new Loss(pair.First.Loss) { WasAccepted = true })
+            .Select(pair => pair.First.Loss)
             .FirstOrDefault();
+
+    /// <summary>Returns a private field that differs in a copy. Null if there is none.</summary>
+    public Loss? FindPrivateLoss(WriteScope? copy)
+    {
+        if (_hidden is null || copy?._hidden is not { } copies)
+        {
+            return null;
+        }
+
+        var comparer = new StateComparer();
+        foreach (var (own, other) in _hidden.Zip(copies))
+        {
+            if (
+                !own.Loss.IsPrivate
+                || (own.Loss == other.Loss && comparer.AreEqual(own.Value, other.Value))
+            )
+            {
+                continue;
+            }
+
+            // The copy of a dictionary can have another order.
+            comparer = new();
+            if (
+                !copies.Exists(one =>
+                    one.Loss == own.Loss && new StateComparer().AreEqual(own.Value, one.Value)
+                )
+            )
+            {
+                return own.Loss;
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Returns an omission that reading does not rebuild. Null if there is none.</summary>
     /// <param name="copy">Scope in which the copy was written. Null if there is none.</param>

@@ -48,7 +48,11 @@ public sealed partial class KvBatch
 
     /// <summary>Keeps a loss for the commit, because a batch belongs to no host until then.</summary>
     internal LossPolicy Losses =>
-        field ??= new(loss => Loss = Loss.Worst(Loss, loss)) { IncludesStale = true };
+        field ??= new(loss => Loss = Loss.Worst(Loss, loss))
+        {
+            IncludesStale = true,
+            IncludesPrivate = true,
+        };
 
     /// <summary>Number of conditions, writes, messages and timers.</summary>
     public int Count => Commit.OperationCount + _messages.Count + (Records?.Count ?? 0);

@@ -10,6 +10,8 @@ namespace Waverless.Entities.Json;
 internal sealed class EntityCodec<T>(JsonTypeInfo<T> json, GetOnlyMembers? getOnly)
     where T : class, IEntity<T>
 {
+    private readonly PrivateFields _private = PrivateFields.Of(typeof(T));
+
     private JsonCodec Codec =>
         field ??= JsonCodec.ForStored(
             json,
@@ -36,6 +38,11 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json, GetOnlyMembers? getOn
             losses.Report(Loss.Worst(generated.FindLosses(entity, copy)));
         }
 
+        if (losses.IncludesPrivate && json.Options.TypeInfoResolver is EntityContract)
+        {
+            losses.Report(FindPrivateLoss(entity, bytes));
+        }
+
         return bytes;
     }
 
@@ -43,6 +50,15 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json, GetOnlyMembers? getOn
 
     public string? FindMismatch(ReadOnlySpan<byte> bytes) =>
         MemberCheck.Find(bytes, Read(bytes), Codec.ContractFor(bytes));
+
+    // The nested classes of a generated contract have no private fields.
+    private Loss? FindPrivateLoss(T entity, byte[] bytes)
+    {
+        var fields = entity.GetType() == typeof(T) ? _private : PrivateFields.Of(entity.GetType());
+        return !fields.IsEmpty && Read(bytes) is { } copy && copy.GetType().IsInstanceOfType(entity)
+            ? PrivateFields.Of(copy.GetType()).FindLoss(entity, copy)
+            : null;
+    }
 
     private bool KeepsSubtype(Type type) =>
         json.Kind != JsonTypeInfoKind.Object

@@ -161,4 +161,7 @@ internal interface IPayloadTypes
 {
     /// <summary>Describes an object of which a function would get no member. Otherwise null.</summary>
     string? FindMismatch(int function, in TypedValue sent, ReadOnlyMemory<byte> json);
+
+    /// <summary>Describes why a function cannot read a value of its own type. Otherwise null.</summary>
+    string? FindUnreadable(int function, Type sent, ReadOnlySpan<byte> json);
 }

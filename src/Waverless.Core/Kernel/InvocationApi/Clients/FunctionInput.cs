@@ -21,6 +21,9 @@ public sealed class FunctionInput
     private Payload _payload;
     private Func<LossPolicy, ScriptPeer, JsonTypeInfo?, ReadOnlyMemory<byte>>? _writeJson;
 
+    /// <summary>Type of the value in the payload. Null if the payload is not JSON.</summary>
+    internal Type? JsonType { get; private set; }
+
     /// <summary>Adds a route value or a parameter of the query string.</summary>
     /// <typeparam name="T">Type of the value.</typeparam>
     /// <param name="name">Name of the parameter.</param>
@@ -78,6 +81,7 @@ public sealed class FunctionInput
     public FunctionInput Json<T>(T value, JsonTypeInfo<T> type)
     {
         ArgumentNullException.ThrowIfNull(type);
+        JsonType = typeof(T);
         _writeJson = (losses, peer, output) =>
             peer.Write(JsonCodec.WritePayload(value, type, losses), value, type, output);
         return this;

@@ -37,8 +37,20 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
 
         return Of(catalog, sender, target, message.Payload.Length, message.IsUndeclared)
             ?? (message.Options.IsMerged ? ValidateMerged(catalog, target) : null)
-            ?? ValidateKey(catalog, sender, target, message);
+            ?? ValidateKey(catalog, sender, target, message)
+            ?? ValidateValue(catalog, target, message);
     }
+
+    private static MessageRejection? ValidateValue(
+        CatalogSnapshot catalog,
+        FunctionAddress target,
+        Message message
+    ) =>
+        message.Options.Source is { } sent
+        && PayloadReceiver.Of(catalog, target).FindUnreadable(sent.Type.Type, message.Payload.Span)
+            is { } error
+            ? new(InvocationStatus.BadPayload, error)
+            : null;
 
     // The ordering key cannot be both the id of a receiver and the key of a merge.
     private static MessageRejection? ValidateMerged(

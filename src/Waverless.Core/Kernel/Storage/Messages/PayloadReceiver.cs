@@ -32,10 +32,16 @@ internal readonly struct PayloadReceiver(DeployedFunction? function)
     public string? FindMismatch(in TypedValue sent, ReadOnlyMemory<byte> json) =>
         function?.App.Traits.PayloadTypes?.FindMismatch(function.Index, sent, json);
 
-    /// <exception cref="NotSupportedException">The function would get no member of an object.</exception>
+    /// <summary>Describes why the function cannot read a value of its own type. Otherwise null.</summary>
+    public string? FindUnreadable(Type sent, ReadOnlySpan<byte> json) =>
+        function?.App.Traits.PayloadTypes?.FindUnreadable(function.Index, sent, json);
+
+    /// <exception cref="NotSupportedException">
+    /// The function would get no member of an object, or cannot read the value.
+    /// </exception>
     public void DemandMatch(in TypedValue sent, ReadOnlyMemory<byte> json)
     {
-        if (FindMismatch(sent, json) is { } mismatch)
+        if ((FindMismatch(sent, json) ?? FindUnreadable(sent.Type.Type, json.Span)) is { } mismatch)
         {
             throw new NotSupportedException(mismatch);
         }
