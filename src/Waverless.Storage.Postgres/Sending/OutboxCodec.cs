@@ -43,6 +43,9 @@ internal static class OutboxCodec
             Key = message.Job?.Encode() ?? message.Request,
             Payload = message.Payload,
             Flags = message.Flags,
+
+            // The row has no other use for this field. 1.4.0 ignores it, and waits for the delay.
+            CreatedMs = options.DueMs,
             Context = sender with { Baggage = message.BaggageWith(sender.Baggage) },
         };
         writer.Write(record.ToBytes());
@@ -85,7 +88,14 @@ internal static class OutboxCodec
             }
 
             var job = JobTag.Of(record);
-            var message = new Message(target, record.Payload, options)
+            var message = new Message(
+                target,
+                record.Payload,
+                options with
+                {
+                    DueMs = record.CreatedMs,
+                }
+            )
             {
                 Home = home < 0 ? null : new PartitionId(target.App, home),
                 HasFinalKey = hasFinalKey,

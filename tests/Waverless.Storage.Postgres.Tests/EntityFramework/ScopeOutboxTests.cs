@@ -235,6 +235,21 @@ public sealed class ScopeOutboxTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_job_keeps_its_due_time_in_the_outbox()
+    {
+        await StartAsync();
+        var due = _host.Time.GetUtcNow().AddHours(1);
+        await using var transaction = await Db.Database.BeginTransactionAsync();
+        var id = await Jobs.EnqueueTextAsync("shop/mail", "1", new() { DueAt = due });
+
+        await _host.AdvanceAsync(TimeSpan.FromSeconds(5));
+        await transaction.CommitAsync();
+        await ExpectAsync("|");
+
+        Assert.Equal(due, (await Jobs.FindAsync(id))!.DueAt);
+    }
+
+    [Fact]
     public async Task Later_work_of_the_host_follows_the_work_in_the_outbox()
     {
         await StartAsync();

@@ -202,7 +202,7 @@ internal sealed class IdempotentBatch(CommitPipeline commits, FormerRecords form
     /// <param name="options">Options of a message.</param>
     /// <param name="isShort">Whether to return the text of 1.0.0, if that can express the options.</param>
     private static string TextOf(MessageOptions options, bool isShort) =>
-        $"MessageOptions {{ Delay = {options.Delay}, Priority = {options.Priority}, "
+        $"MessageOptions {{ {TimeOf(options)}, Priority = {options.Priority}, "
         + $"IdempotencyKey = {options.IdempotencyKey}, OrderingKey = {options.OrderingKey}, "
         + (
             isShort && options is { Debounce: null, FairnessKey: null }
@@ -210,6 +210,9 @@ internal sealed class IdempotentBatch(CommitPipeline commits, FormerRecords form
                 : $"Debounce = {options.Debounce}, PartitionKey = {options.PartitionKey}, "
                     + $"FairnessKey = {options.FairnessKey} }}"
         );
+
+    private static string TimeOf(MessageOptions options) =>
+        options.DueMs == 0 ? $"Delay = {options.Delay}" : $"DueMs = {options.DueMs}";
 
     private static void Append(IncrementalHash hash, ReadOnlySpan<byte> bytes)
     {

@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Kv;
 using Waverless.Kv.Messages;
 
 namespace Waverless.Jobs;
@@ -63,7 +64,7 @@ internal static class JobMessage
     )
     {
         options = PredecessorMark.Add(id, options);
-        var message = Message.Create(function, payload, options.ToMessage());
+        var message = Message.Create(function, payload, Schedule(id, options));
         var target = message.Resolve(id.Home.App);
         return target.App == id.Home.App
             ? message with
@@ -79,6 +80,38 @@ internal static class JobMessage
                 $"The id '{id}' was created for a function of the app '{id.Home.App}', not for "
                     + $"'{target}'.",
                 nameof(id)
+            );
+    }
+
+    private static MessageOptions Schedule(JobId id, JobOptions options)
+    {
+        if (options.DueAt is not { } due)
+        {
+            return options.ToMessage();
+        }
+
+        if (options.Delay != TimeSpan.Zero)
+        {
+            throw new ArgumentException(
+                "A job cannot have both Delay and DueAt; omit one.",
+                nameof(options)
+            );
+        }
+
+        // A job never runs early, so a fraction of a millisecond is rounded up.
+        var fraction = due.UtcTicks % TimeSpan.TicksPerMillisecond;
+        var dueMs = Math.Max(1, due.ToUnixTimeMilliseconds() + (fraction > 0 ? 1 : 0));
+        var delay = TimeSpan.FromMilliseconds(Math.Max(1, dueMs - id.CreatedMs));
+        return delay <= MessageLimits.DelayMax
+            ? options.ToMessage() with
+            {
+                Delay = delay,
+                DueMs = dueMs,
+            }
+            : throw new ArgumentOutOfRangeException(
+                nameof(options),
+                $"DueAt is {due:O}; expected a time within {MessageLimits.DelayDaysMax} days. For a later "
+                    + "time, set a timer with FunctionTimer.Once."
             );
     }
 }

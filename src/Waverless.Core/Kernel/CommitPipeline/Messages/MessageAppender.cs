@@ -67,7 +67,10 @@ internal readonly ref struct MessageAppender(
         var deployed = catalog.Apps[target.App];
         var layout = deployed.Partitions;
         var home = layout.IdOf(message.PartitionIn(deployed, layout));
-        var delayMs = (long)Math.Ceiling(options.Delay.TotalMilliseconds);
+        var delayMs =
+            options.DueMs == 0
+                ? (long)Math.Ceiling(options.Delay.TotalMilliseconds)
+                : Math.Max(0, options.DueMs - nowMs);
         var isDelayed = options.HasDelay;
         RecordRelation(target, home, isDelayed);
         var isRoot = isDelayed || message.LeavesCascade;

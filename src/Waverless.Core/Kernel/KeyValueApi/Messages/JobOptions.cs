@@ -13,6 +13,13 @@ public sealed record JobOptions
     /// <value>Default: no delay. At most <see cref="MessageLimits.DelayMax"/>.</value>
     public TimeSpan Delay { get; init; }
 
+    /// <summary>
+    /// Earliest time at which the function runs, by the clock of the node. If the time has passed, the job
+    /// runs as soon as possible. A job cannot have both this time and a <see cref="Delay"/>.
+    /// </summary>
+    /// <value>Default: null. At most <see cref="MessageLimits.DelayMax"/> in the future.</value>
+    public DateTimeOffset? DueAt { get; init; }
+
     /// <summary>Priority among the ready messages of the function.</summary>
     /// <value>If it is not set, the priority of the sending function applies, or else normal.</value>
     public MessagePriority Priority
@@ -54,7 +61,7 @@ public sealed record JobOptions
 
     /// <summary>
     /// Key that prevents duplicates: if a job with the same key was enqueued for the function before,
-    /// <see cref="IJobs.EnqueueAsync"/> returns the id of that job. The node keeps idempotency keys for
+    /// <c>IJobs.EnqueueAsync</c> returns the id of that job. The node keeps idempotency keys for
     /// 24 hours by default. Only host code can use this property.
     /// </summary>
     /// <value>1 to <see cref="MessageLimits.KeyBytesMax"/> bytes in UTF-8. Default: null.</value>

@@ -89,6 +89,12 @@ public sealed record MessageOptions
     /// <summary>The value in the payload, until its types have been added for a script.</summary>
     internal TypedValue? Source { get; init; }
 
+    /// <summary>
+    /// Due time in Unix milliseconds, which replaces the end of <see cref="Delay"/>. That delay is then a
+    /// positive estimate. Zero if the delay decides.
+    /// </summary>
+    internal long DueMs { get; init; }
+
     /// <summary>Whether the message counts toward the limit of delayed messages.</summary>
     internal bool IsDeferred => Delay > TimeSpan.Zero || IsMerged;
 
