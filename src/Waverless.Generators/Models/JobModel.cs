@@ -8,7 +8,11 @@ internal sealed record JobModel(
     bool IsPublic,
     string? Limit,
     EquatableArray<JobParameter> Parameters
-);
+)
+{
+    /// <summary>Whether an implementation or override of the method can be <c>async void</c>.</summary>
+    public bool CanBeAsyncVoid { get; init; }
+}
 
 /// <summary>A parameter of a job whose argument is stored.</summary>
 /// <param name="Name">Name of the parameter.</param>

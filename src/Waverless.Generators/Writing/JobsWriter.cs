@@ -53,8 +53,7 @@ internal static class JobsWriter
         var access = job.IsPublic ? "public" : "internal";
         var parameters = string.Join(", ", job.Parameters.Select(one => one.Declaration));
         var arguments = job.Parameters.Select(one =>
-            $", ({Names.Literal(one.Name)}, "
-            + $"{Names.JobBinding}.Write(@{one.Name}!, {one.Json}))"
+            $", {Names.JobBinding}.Write({Names.Literal(one.Name)}, @{one.Name}!, {one.Json})"
         );
         code.Line(
                 $"/// <summary>Returns a call of <c>{function.Address}</c>, which you can enqueue.</summary>"

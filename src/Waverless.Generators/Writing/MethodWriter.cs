@@ -124,9 +124,14 @@ internal static class MethodWriter
             return set.Type;
         }
 
-        if (function.Job is not null)
+        if (function.Job is { } job)
         {
-            return $"{Names.JobBinding}.Resolve<{set.Type}>(context.Services)";
+            var types = string.Join(", ", function.Arguments.Select(argument => argument.Type));
+            var action = types is "" ? "global::System.Action" : $"global::System.Action<{types}>";
+            var bind = job.CanBeAsyncVoid
+                ? $", static one => new {action}(one.@{function.Method})"
+                : "";
+            return $"{Names.JobBinding}.Resolve<{set.Type}>(context.Services{bind})";
         }
 
         code.Line(

@@ -5,6 +5,7 @@ using Waverless.Apps;
 using Waverless.Entities;
 using Waverless.Functions;
 using Waverless.Invocations;
+using Waverless.Jobs.Methods;
 using Waverless.Kv;
 using Waverless.Serialization;
 
@@ -46,6 +47,13 @@ internal sealed class DelegateBinding
         if (function.Method.ContainsGenericParameters)
         {
             throw new SignatureException("The delegate's method has unbound type parameters.");
+        }
+
+        if (AsyncVoid.Is(function.Method))
+        {
+            throw new SignatureException(
+                "The delegate's method is async void; expected async Task."
+            );
         }
 
         _declared =

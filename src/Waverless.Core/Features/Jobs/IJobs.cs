@@ -1,4 +1,6 @@
 using System.Data.Common;
+using System.Diagnostics.CodeAnalysis;
+using Waverless.Jobs.Methods;
 using Waverless.Kv;
 
 namespace Waverless.Jobs;
@@ -31,6 +33,32 @@ public interface IJobs
         JobOptions? options = null,
         CancellationToken ct = default
     );
+
+    /// <summary>Enqueues a method with its arguments, and returns the job's id.</summary>
+    /// <param name="call">
+    /// A call from the generated class of a service, such as <c>ScannerJobs.Scan(7)</c>.
+    /// </param>
+    /// <param name="options">
+    /// Delay, order and continuation. Null to run the job as soon as possible.
+    /// </param>
+    /// <param name="ct">Cancels the call if the commit has not started yet.</param>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    /// <exception cref="KvWriteException">The job was rejected.</exception>
+    [SuppressMessage(
+        "Naming",
+        "CA1716",
+        Justification = "Callers pass the parameter by this name."
+    )]
+    Task<string> EnqueueAsync(
+        JobCall call,
+        JobOptions? options = null,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(call);
+        var function = call.Function.ToString();
+        return EnqueueAsync(function, call.Payload, JobOptions.ForJson(options), ct).AsTask();
+    }
 
     /// <summary>
     /// Returns an id for a new job. Use the id with <see cref="KvBatch.EnqueueJob"/> to enqueue the job

@@ -8,9 +8,9 @@ namespace Waverless.Jobs.Methods;
 /// </summary>
 /// <remarks>
 /// The generated class of a service creates the calls, such as <c>ScannerJobs.Scan(7)</c> for
-/// <c>IScanner.Scan</c>.
+/// <c>IScanner.Scan</c>. Two calls are equal if they have the same function and the same JSON of arguments.
 /// </remarks>
-public sealed partial class JobCall
+public sealed partial class JobCall : IEquatable<JobCall>
 {
     internal JobCall(FunctionAddress function, ReadOnlyMemory<byte> payload)
     {
@@ -24,6 +24,16 @@ public sealed partial class JobCall
     /// <summary>The arguments, as a JSON object with a member for each parameter.</summary>
     public ReadOnlyMemory<byte> Payload { get; }
 
+    /// <summary>Returns whether two calls are equal.</summary>
+    /// <param name="left">The first call.</param>
+    /// <param name="right">The second call.</param>
+    public static bool operator ==(JobCall? left, JobCall? right) => Equals(left, right);
+
+    /// <summary>Returns whether two calls differ.</summary>
+    /// <param name="left">The first call.</param>
+    /// <param name="right">The second call.</param>
+    public static bool operator !=(JobCall? left, JobCall? right) => !Equals(left, right);
+
     /// <summary>Returns whether a job runs this method with the same arguments.</summary>
     /// <param name="job">The job.</param>
     /// <exception cref="InvalidOperationException">
@@ -36,6 +46,16 @@ public sealed partial class JobCall
             && (job.Details.PayloadBytes ?? Payload.Length) == Payload.Length
             && job.GetPayload().Span.SequenceEqual(Payload.Span);
     }
+
+    /// <inheritdoc/>
+    public bool Equals(JobCall? other) =>
+        Function == other?.Function && Payload.Span.SequenceEqual(other.Payload.Span);
+
+    /// <inheritdoc/>
+    public override bool Equals(object? obj) => Equals(obj as JobCall);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Function.GetHashCode() ^ Payload.Length;
 
     /// <summary>Returns the address of the function. Omits the arguments, which can be sensitive.</summary>
     public override string ToString() => Function.ToString();

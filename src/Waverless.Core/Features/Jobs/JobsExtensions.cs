@@ -2,41 +2,14 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Jobs.Methods;
 using Waverless.Kv;
 using Waverless.Serialization;
 
 namespace Waverless.Jobs;
 
-/// <summary>Methods that enqueue jobs with text, JSON or the arguments of a method.</summary>
+/// <summary>Methods that enqueue jobs with text or JSON.</summary>
 public static class JobsExtensions
 {
-    /// <summary>
-    /// Enqueues a method with <see cref="JobCall">its arguments</see>, and returns the job's id.
-    /// </summary>
-    /// <param name="jobs">The job service.</param>
-    /// <param name="call">
-    /// A call from the generated class of a service, such as <c>ScannerJobs.Scan(7)</c>.
-    /// </param>
-    /// <param name="options">
-    /// Delay, order and continuation. Null to run the job as soon as possible.
-    /// </param>
-    /// <param name="ct">Cancels the call if the commit has not started yet.</param>
-    /// <exception cref="ArgumentException">An option is invalid.</exception>
-    /// <exception cref="KvWriteException">The job was rejected.</exception>
-    public static Task<string> EnqueueAsync(
-        this IJobs jobs,
-        JobCall call,
-        JobOptions? options = null,
-        CancellationToken ct = default
-    )
-    {
-        ArgumentNullException.ThrowIfNull(jobs);
-        ArgumentNullException.ThrowIfNull(call);
-        var function = call.Function.ToString();
-        return jobs.EnqueueAsync(function, call.Payload, JobOptions.ForJson(options), ct).AsTask();
-    }
-
     /// <summary>Enqueues a job whose payload is UTF-8 text, and returns its id.</summary>
     /// <param name="jobs">The job service.</param>
     /// <param name="function">Function to run, as <c>app/function</c>.</param>

@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Binary;
 
 namespace Waverless.Timers;
 
@@ -9,6 +10,8 @@ namespace Waverless.Timers;
 /// </summary>
 public sealed record NamedTimer
 {
+    private readonly ComparedBytes _payload;
+
     /// <summary>Creates a timer without a payload.</summary>
     /// <param name="name">
     /// The name, which is unique in the partition: 1 to 256 bytes in UTF-8. An existing timer with
@@ -54,11 +57,11 @@ public sealed record NamedTimer
     /// <exception cref="ArgumentException">The payload is larger than 16 KiB.</exception>
     public ReadOnlyMemory<byte> Payload
     {
-        get;
+        get => _payload.Value;
         init =>
-            field =
+            _payload =
                 value.Length <= TimerLimits.PayloadBytesMax
-                    ? value
+                    ? new(value)
                     : throw new ArgumentException(
                         $"The payload of the timer '{Name}' has {value.Length} bytes; expected at "
                             + $"most {TimerLimits.PayloadBytesMax}."

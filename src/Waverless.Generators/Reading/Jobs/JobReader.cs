@@ -88,9 +88,17 @@ internal sealed class JobReader(
         {
             Lookup = MethodReader.LookupOf(method),
             ValueType = ReturnValueReader.ValueOf(method) is { } value ? Names.Of(value) : null,
-            Job = new(IsPublic(method), limit, new([.. parameters.Stored])),
+            Job = new(IsPublic(method), limit, new([.. parameters.Stored]))
+            {
+                CanBeAsyncVoid = CanBeAsyncVoid,
+            },
         };
     }
+
+    // The check at run time needs an Action, which has at most 16 parameters.
+    private bool CanBeAsyncVoid =>
+        method is { ReturnsVoid: true, Parameters.Length: <= 16 }
+        && (method.IsAbstract || method.IsVirtual || method.IsOverride);
 
     private bool IsExclusive =>
         method

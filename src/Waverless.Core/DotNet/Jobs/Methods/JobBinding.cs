@@ -56,6 +56,23 @@ public static class JobBinding
         ?? scope.GetService<JobClass<T>>()?.Resolve(scope)
         ?? scope.GetRequiredService<T>();
 
+    /// <summary>Returns the instance for a job that returns <c>void</c> and can be overridden.</summary>
+    /// <typeparam name="T">The class or interface that declares the job.</typeparam>
+    /// <param name="scope">Services of the job.</param>
+    /// <param name="bind">Returns the job's method of an instance.</param>
+    /// <exception cref="InvalidOperationException">The implementation is <c>async void</c>.</exception>
+    public static T Resolve<T>(IServiceProvider scope, Func<T, Delegate> bind)
+        where T : class
+    {
+        var instance = Resolve<T>(scope);
+        return AsyncVoid.Find(instance, bind) is { } method
+            ? throw new InvalidOperationException(
+                $"'{method.DeclaringType?.Name}.{method.Name}' is async void, so its job would succeed "
+                    + $"before the code has ended. Let the method of {TypeText.Of(typeof(T))} return a Task."
+            )
+            : instance;
+    }
+
     /// <summary>Creates the response of a job.</summary>
     /// <typeparam name="T">Type of the result.</typeparam>
     /// <param name="context">Context of the invocation.</param>
@@ -85,15 +102,35 @@ public static class JobBinding
 
     /// <summary>Serializes an argument.</summary>
     /// <typeparam name="T">Type of the parameter.</typeparam>
+    /// <param name="name">Name of the parameter.</param>
     /// <param name="value">The argument.</param>
     /// <param name="type">JSON metadata of the type.</param>
     /// <exception cref="NotSupportedException">The job would receive another value.</exception>
-    public static byte[] Write<T>(T value, JsonTypeInfo<T> type) =>
-        JsonCodec.Write(value, type, LossPolicy.RefuseStale);
+    public static (string Name, byte[] Json) Write<T>(string name, T value, JsonTypeInfo<T> type)
+    {
+        byte[] json;
+        try
+        {
+            json = JsonCodec.Write(value, type, LossPolicy.RefuseStale);
+        }
+        catch (Exception failure) when (failure is JsonException or NotSupportedException)
+        {
+            throw new NotSupportedException(
+                $"A job cannot get the argument '{name}'. {failure.Message}",
+                failure
+            );
+        }
+
+        return UnsentParts.FindError(value, type, json) is { } error
+            ? throw new NotSupportedException(
+                $"A job cannot get the argument '{name}', because {error}"
+            )
+            : (name, json);
+    }
 
     /// <summary>Creates a call.</summary>
     /// <param name="function">Address of the function, as <c>app/function</c>.</param>
-    /// <param name="arguments">The names of the parameters, and the results of <see cref="Write"/>.</param>
+    /// <param name="arguments">The results of <see cref="Write"/>.</param>
     public static JobCall Call(
         string function,
         params ReadOnlySpan<(string Name, byte[] Json)> arguments
