@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Operations;
+using Waverless.Generators.Workflows;
 
 namespace Waverless.Generators;
 
@@ -69,18 +70,62 @@ internal sealed class DroppedResultAnalyzer : DiagnosticAnalyzer
         }
     }
 
-    /// <summary>Returns whether the method or lambda around a call adds a condition to a batch.</summary>
-    private static bool AddsCondition(IOperation code) =>
-        code is not (IAnonymousFunctionOperation or ILocalFunctionOperation)
-        && code.Parent is { } parent
-            ? AddsCondition(parent)
-            : code.Descendants()
-                .Any(one =>
-                    one
-                        is IInvocationOperation
-                        {
-                            TargetMethod: { ContainingType.Name: "KvBatch", Name: var name }
-                        }
-                    && name.StartsWith("Require", StringComparison.Ordinal)
-                );
+    /// <summary>Returns whether the code around a call adds a condition to the batch of that call.</summary>
+    private static bool AddsCondition(IInvocationOperation call)
+    {
+        var batch = call
+            .Arguments.FirstOrDefault(one => one.Parameter?.Type.Name == "KvBatch")
+            ?.Value;
+        if (batch is null)
+        {
+            return false;
+        }
+
+        var variable = VariableOf(batch);
+        return call.Root()
+            .Descendants()
+            .OfType<IInvocationOperation>()
+            .Where(IsCondition)
+            .Any(condition =>
+                batch.Syntax.Span.Contains(condition.Syntax.Span)
+                || (
+                    variable is not null
+                    && BatchesOf(condition).Contains(variable, SymbolEqualityComparer.Default)
+                )
+            );
+    }
+
+    private static bool IsCondition(IInvocationOperation call) =>
+        call.TargetMethod.ContainingType?.Name == "KvBatch"
+        && call.TargetMethod.Name.StartsWith("Require", StringComparison.Ordinal);
+
+    /// <summary>Returns the variables that hold the batch of a condition.</summary>
+    private static IEnumerable<ISymbol?> BatchesOf(IInvocationOperation condition) =>
+        condition
+            .Ancestors()
+            .Select(one =>
+                one switch
+                {
+                    IVariableDeclaratorOperation declared => declared.Symbol,
+                    IAssignmentOperation assignment => VariableOf(assignment.Target),
+                    _ => null,
+                }
+            )
+            .Append(VariableOf(condition));
+
+    /// <summary>Returns the variable at the start of a chain of calls. Null if there is none.</summary>
+    private static ISymbol? VariableOf(IOperation? chain) =>
+        chain switch
+        {
+            ILocalReferenceOperation local => local.Local,
+            IParameterReferenceOperation parameter => parameter.Parameter,
+            IMemberReferenceOperation member => member.Member,
+            IInvocationOperation
+            {
+                TargetMethod.IsExtensionMethod: true,
+                Arguments: [var first, ..]
+            } => VariableOf(first.Value),
+            IInvocationOperation call => VariableOf(call.Instance),
+            _ => null,
+        };
 }

@@ -42,14 +42,15 @@ public sealed class FunctionGenerator : IIncrementalGenerator
         var added = sets.Collect().Combine(clients.Collect());
         RegisterInterceptors(context, project.Combine(added));
         context.RegisterSourceOutput(
-            added,
-            static (output, all) =>
+            added.Combine(context.CompilationProvider.Select(SeesOtherFunctions)),
+            static (output, input) =>
             {
+                var (all, hasRival) = input;
                 if (!all.Left.IsEmpty || !all.Right.IsEmpty)
                 {
                     output.AddSource(
                         "WaverlessGeneratedFunctions.g.cs",
-                        AddAllWriter.Write(all.Left, all.Right)
+                        AddAllWriter.Write(all.Left, all.Right, hasRival)
                     );
                 }
             }
@@ -71,6 +72,11 @@ public sealed class FunctionGenerator : IIncrementalGenerator
         );
         ReportUnused(context, project.Combine(sets.Collect()));
     }
+
+    private static bool SeesOtherFunctions(Compilation compilation, CancellationToken ct) =>
+        compilation
+            .GetTypesByMetadataName(AddAllWriter.Class)
+            .Any(type => compilation.IsSymbolAccessibleWithin(type, compilation.Assembly));
 
     private static void ReportUnused(
         IncrementalGeneratorInitializationContext context,

@@ -3,6 +3,7 @@ using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Operations;
 using Waverless.Generators.Reading;
+using Waverless.Generators.Workflows;
 
 namespace Waverless.Generators;
 
@@ -65,13 +66,19 @@ internal sealed class JobAnalyzer : DiagnosticAnalyzer
             && Names.Of(type) == Names.JobCall
         )
         {
-            context.ReportDiagnostic(
-                Diagnostic.Create(
-                    Rules.DroppedJob,
-                    call.Syntax.GetLocation(),
-                    call.TargetMethod.Name
-                )
-            );
+            var isCertain = IsGenerated(call.TargetMethod) && !MayExpectRefusal(call);
+            context.ReportDiagnostic(Rules.DroppedJob.At(call, isCertain, call.TargetMethod.Name));
         }
     }
+
+    // Another method can enqueue the call that it returns.
+    private static bool IsGenerated(IMethodSymbol method) =>
+        method.Find("System.CodeDom.Compiler.GeneratedCodeAttribute")
+            is { ConstructorArguments: [{ Value: "Waverless.Generators" }, ..] };
+
+    /// <summary>Returns whether a test can run a lambda to check that it refuses an argument.</summary>
+    private static bool MayExpectRefusal(IInvocationOperation call) =>
+        call.Body().Parent
+            is IAnonymousFunctionOperation { Body.Operations: [_] or [_, IReturnOperation] }
+        && call.ReceiverOfLambda()?.TargetMethod.IsOfSystem() != true;
 }

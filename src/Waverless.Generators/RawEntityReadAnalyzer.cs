@@ -3,6 +3,7 @@ using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Operations;
 using Waverless.Generators.Reading;
+using Waverless.Generators.Workflows;
 
 namespace Waverless.Generators;
 
@@ -22,7 +23,8 @@ internal sealed class RawEntityReadAnalyzer : DiagnosticAnalyzer
 
     private static void Check(OperationAnalysisContext context)
     {
-        var method = ((IInvocationOperation)context.Operation).TargetMethod;
+        var call = (IInvocationOperation)context.Operation;
+        var method = call.TargetMethod;
         if (
             method
                 is {
@@ -31,14 +33,28 @@ internal sealed class RawEntityReadAnalyzer : DiagnosticAnalyzer
                     TypeArguments.Length: 1
                 }
             && method.TypeArguments[0] is var type
-            && type.Find(Names.Entity) is not null
+            && type.Find(Names.Entity) is { ConstructorArguments: [{ Value: string pattern }] }
             && type.GetMembers().Any(IsMigration)
         )
         {
-            var place = context.Operation.Syntax.GetLocation();
-            context.ReportDiagnostic(Diagnostic.Create(Rules.SkippedMigration, place, type.Name));
+            var key = call.Arguments.FirstOrDefault(one => one.Parameter?.Name == "key")?.Value;
+            var isCertain = key is not null && IsKeyOfEntity(key, pattern.Split('{')[0]);
+            context.ReportDiagnostic(Rules.SkippedMigration.At(call, isCertain, type.Name));
         }
     }
+
+    /// <summary>Returns false if the key can hold a copy of the entity, which has no migration.</summary>
+    private static bool IsKeyOfEntity(IOperation key, string prefix) =>
+        key.WithoutConversions() switch
+        {
+            { ConstantValue: { HasValue: true, Value: string text } } => prefix.Length > 0
+                && text.StartsWith(prefix, StringComparison.Ordinal),
+            IInterpolatedStringOperation { Parts: [IInterpolatedStringTextOperation first, ..] } =>
+                IsKeyOfEntity(first.Text, prefix),
+            IBinaryOperation sum => IsKeyOfEntity(sum.LeftOperand, prefix),
+            IPropertyReferenceOperation { Instance: { } owner } => IsKeyOfEntity(owner, prefix),
+            var other => other.Type?.Name == "EntityKey",
+        };
 
     // The name of an explicit implementation starts with its interface.
     private static bool IsMigration(ISymbol member) =>

@@ -164,13 +164,13 @@ internal static class Rules
         "The class '{0}' cannot be a client for functions: {1}"
     );
 
-    public static readonly DiagnosticDescriptor WorkflowClock = Warning(
+    public static readonly DiagnosticDescriptor WorkflowClock = Error(
         "WVL022",
         "Workflow code reads the clock",
         "'{0}' returns a different time on each replay of the workflow; use '{1}.Now'"
     );
 
-    public static readonly DiagnosticDescriptor WorkflowRandom = Warning(
+    public static readonly DiagnosticDescriptor WorkflowRandom = Error(
         "WVL023",
         "Workflow code creates a random value",
         "'{0}' returns a different value on each replay of the workflow; {1}"
@@ -194,20 +194,20 @@ internal static class Rules
         "'{0}' is not recorded and runs again on each replay of the workflow; {1}"
     );
 
-    public static readonly DiagnosticDescriptor MisplacedMember = Warning(
+    public static readonly DiagnosticDescriptor MisplacedMember = Error(
         "WVL027",
         "A member of the workflow's context is used in the wrong place",
         "'{0}' in the code of {1}"
     );
 
-    public static readonly DiagnosticDescriptor StepAssigns = Warning(
+    public static readonly DiagnosticDescriptor StepAssigns = Error(
         "WVL028",
         "A step assigns a variable of the workflow",
         "The step changes '{0}', but a recorded step does not run again when the workflow continues; return "
             + "the value from the step"
     );
 
-    public static readonly DiagnosticDescriptor StepNotAwaited = Warning(
+    public static readonly DiagnosticDescriptor StepNotAwaited = Error(
         "WVL029",
         "A step is not awaited",
         "The step is not awaited, so it can be cancelled when the workflow ends; await it"
@@ -225,13 +225,13 @@ internal static class Rules
         "If this wait loses, it still receives the next event; begin it in '{0}.Race', or give it a timeout"
     );
 
-    public static readonly DiagnosticDescriptor LoopVariableInStep = Warning(
+    public static readonly DiagnosticDescriptor LoopVariableInStep = Error(
         "WVL033",
         "A step reads a loop variable too late",
         "The step starts after the loop has changed '{0}'; copy the variable inside the loop"
     );
 
-    public static readonly DiagnosticDescriptor UnstableHash = Warning(
+    public static readonly DiagnosticDescriptor UnstableHash = Error(
         "WVL035",
         "Workflow code computes a hash that differs between processes",
         "'{0}' can have a different value on each replay of the workflow; {1}"
@@ -276,13 +276,14 @@ internal static class Rules
             + "between; declare the compensation with its step in '{2}.Compensable'"
     );
 
-    public static readonly DiagnosticDescriptor DroppedResult = Warning(
+    public static readonly DiagnosticDescriptor DroppedResult = Error(
         "WVL041",
         "The result of a write is dropped",
-        "Only the result of '{0}' reports a refused write; check the result, or add '.EnsureCommittedAsync()'"
+        "Only the result of '{0}' reports a refused write; check the result, add "
+            + "'.EnsureCommittedAsync()', or write '_ = await' to ignore a refusal"
     );
 
-    public static readonly DiagnosticDescriptor UnseenTransaction = Warning(
+    public static readonly DiagnosticDescriptor UnseenTransaction = Error(
         "WVL043",
         "Work is enqueued beside a database transaction",
         "'{0}' cannot see the open transaction, so its work remains after a rollback; call "
@@ -290,7 +291,7 @@ internal static class Rules
         WellKnownDiagnosticTags.CompilationEnd
     );
 
-    public static readonly DiagnosticDescriptor SkippedMigration = Warning(
+    public static readonly DiagnosticDescriptor SkippedMigration = Error(
         "WVL063",
         "A read skips the migration of an entity",
         "GetJsonAsync does not convert the earlier versions of '{0}'; call GetAsync({0}.KeyOf(...))"
@@ -354,7 +355,7 @@ internal static class Rules
         "[{0}] has no effect here, because the job is declared by '{1}'; move the attribute there"
     );
 
-    public static readonly DiagnosticDescriptor DroppedJob = Warning(
+    public static readonly DiagnosticDescriptor DroppedJob = Error(
         "WVL083",
         "The job is not enqueued",
         "'{0}' only describes a job; pass the result to IJobs.EnqueueAsync"
@@ -387,10 +388,33 @@ internal static class Rules
             + "directive for the attribute of another library, or make the method a function"
     );
 
-    private static DiagnosticDescriptor Error(string id, string title, string message) =>
-        new(id, title, message, "Waverless", DiagnosticSeverity.Error, isEnabledByDefault: true);
+    public static readonly DiagnosticDescriptor AsyncVoidImplementation = Error(
+        "WVL095",
+        "An implementation of a job or function is async void",
+        "'{0}' is async void, so '{1}' would succeed before the code has ended; let both methods return a "
+            + "Task"
+    );
 
-    private static DiagnosticDescriptor Warning(
+    /// <summary>Creates an error, or a warning with the same id for code that can also be correct.</summary>
+    public static Diagnostic At(
+        this DiagnosticDescriptor rule,
+        IOperation place,
+        bool isCertain,
+        params object[] arguments
+    ) =>
+        Diagnostic.Create(
+            rule,
+            place.Syntax.GetLocation(),
+            isCertain ? rule.DefaultSeverity : DiagnosticSeverity.Warning,
+            additionalLocations: null,
+            properties: null,
+            arguments
+        );
+
+    private static DiagnosticDescriptor Warning(string id, string title, string message) =>
+        new(id, title, message, "Waverless", DiagnosticSeverity.Warning, isEnabledByDefault: true);
+
+    private static DiagnosticDescriptor Error(
         string id,
         string title,
         string message,
@@ -401,7 +425,7 @@ internal static class Rules
             title,
             message,
             "Waverless",
-            DiagnosticSeverity.Warning,
+            DiagnosticSeverity.Error,
             isEnabledByDefault: true,
             customTags: tags
         );

@@ -3,6 +3,8 @@ using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Operations;
+using Waverless.Generators.Reading;
+using Waverless.Generators.Workflows;
 
 namespace Waverless.Generators;
 
@@ -34,6 +36,38 @@ internal sealed class UnseenTransactionAnalyzer : DiagnosticAnalyzer
         call.TargetMethod.Name.StartsWith(prefix, StringComparison.Ordinal);
 
     private static bool Begins(IInvocationOperation call) => IsNamed(call, "BeginTransaction");
+
+    private static bool Ends(IInvocationOperation call) =>
+        IsNamed(call, "Commit") || IsNamed(call, "Rollback") || IsNamed(call, "Dispose");
+
+    /// <summary>Returns whether a call is in a branch that leaves the method before a later call.</summary>
+    private static bool LeavesBefore(IInvocationOperation call, IInvocationOperation later) =>
+        ParentsOf(call).OfType<IBlockOperation>().FirstOrDefault() is { } block
+        && !block.Syntax.Span.Contains(later.Syntax.Span)
+        && block.Operations.LastOrDefault() is IReturnOperation or IThrowOperation;
+
+    private static bool IsPassedOn(IOperation service) =>
+        service.Parent switch
+        {
+            IInvocationOperation or IFieldInitializerOperation => false,
+            IAssignmentOperation assignment => assignment.Target is not IMemberReferenceOperation,
+            IArgumentOperation { Parent: IInvocationOperation call } => call.TargetMethod
+                .ContainingAssembly
+                ?.Name != "Waverless.Core",
+            _ => true,
+        };
+
+    /// <summary>Returns whether a send joins the transaction of a function, which a failure undoes.</summary>
+    private static bool IsInFunction(IInvocationOperation send) =>
+        ParentsOf(send).Any(one => one is IInvocationOperation { TargetMethod.Name: "AddFunction" })
+        || (
+            send.SemanticModel?.GetEnclosingSymbol(send.Syntax.SpanStart) is IMethodSymbol method
+            && SettingsReader
+                .SourcesOf(method)
+                .Any(one =>
+                    one.Find(Names.Job) is not null || one.Find(Names.Functions) is not null
+                )
+        );
 
     private static bool IsService(ITypeSymbol? type) =>
         type
@@ -143,34 +177,57 @@ internal sealed class UnseenTransactionAnalyzer : DiagnosticAnalyzer
             }
 
             var (unseen, senders) = (FindUnseen(), FindSenders());
-            foreach (
-                var send in Calls
-                    .Where(call =>
-                        BeginsIn(call, unseen)
-                        || unseen.Contains(call.TargetMethod.OriginalDefinition)
-                    )
-                    .SelectMany(begin =>
-                        During(begin).TakeWhile(one => !IsNamed(one, "UseTransaction"))
-                    )
-                    .Where(call =>
-                        IsOpenSend(call)
-                        || (
-                            senders.Contains(call.TargetMethod.OriginalDefinition)
-                            && !IsSelected(call)
-                        )
-                    )
-                    .Distinct()
-            )
+            var sends =
+                from begin in Calls
+                where
+                    BeginsIn(begin, unseen)
+                    || unseen.Contains(begin.TargetMethod.OriginalDefinition)
+                from send in During(begin).TakeWhile(one => !IsNamed(one, "UseTransaction"))
+                where
+                    IsOpenSend(send)
+                    || (senders.Contains(send.TargetMethod.OriginalDefinition) && !IsSelected(send))
+                group begin by send;
+            foreach (var begins in sends)
             {
+                var send = begins.Key;
+                var isCertain = begins.Any(begin => IsCertain(begin, send));
                 end.ReportDiagnostic(
-                    Diagnostic.Create(
-                        Rules.UnseenTransaction,
-                        send.Syntax.GetLocation(),
-                        send.TargetMethod.Name
-                    )
+                    Rules.UnseenTransaction.At(send, isCertain, send.TargetMethod.Name)
                 );
             }
         }
+
+        /// <summary>
+        /// Returns whether one method begins the transaction of a connection, sends, and then commits.
+        /// Another project can register a context, and a called method can send only under a condition.
+        /// </summary>
+        private bool IsCertain(IInvocationOperation begin, IInvocationOperation send)
+        {
+            var ends = send.Body()
+                .OwnOperations()
+                .OfType<IInvocationOperation>()
+                .Where(one => Ends(one) && one.Syntax.SpanStart > begin.Syntax.Span.End)
+                .ToList();
+            return IsConnection(ReceiverOf(begin)?.Type)
+                && IsOpenSend(send)
+                && begin.Body() == send.Body()
+                && !send.Ancestors().Any(one => one is ICatchClauseOperation)
+                && !ends.Exists(one =>
+                    one.Syntax.SpanStart < send.Syntax.SpanStart && !LeavesBefore(one, send)
+                )
+                && ends.Exists(one =>
+                    IsNamed(one, "Commit") && one.Syntax.SpanStart > send.Syntax.SpanStart
+                )
+                && !IsInFunction(send)
+                && !PassesSelected();
+        }
+
+        /// <summary>Returns whether code passes on a service that has named its transaction.</summary>
+        private bool PassesSelected() =>
+            Calls.Any(call =>
+                call.TargetMethod.Name is "InTransaction" or "OutsideTransaction"
+                && (call.UsesOfVariable() ?? [call]).Any(IsPassedOn)
+            );
 
         private void ReadValues(OperationBlockAnalysisContext code)
         {

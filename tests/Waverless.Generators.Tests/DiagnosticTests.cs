@@ -280,6 +280,29 @@ public sealed class DiagnosticTests
     }
 
     [Fact]
+    public void No_warning_that_was_added_after_the_first_release_breaks_a_build()
+    {
+        string[] first = ["WVL008", "WVL024", "WVL025", "WVL026"];
+        var targets = File.ReadAllText(
+            Path.Combine(
+                SnapshotTests.SourceFolder,
+                "../../../src/Waverless.Hosting/Build/Waverless.Hosting.targets"
+            )
+        );
+
+        var warnings = typeof(Rules)
+            .GetFields()
+            .Select(field => (DiagnosticDescriptor)field.GetValue(null)!)
+            .Where(rule => rule.DefaultSeverity == DiagnosticSeverity.Warning)
+            .Select(rule => rule.Id);
+
+        Assert.All(
+            warnings.Except(first),
+            id => Assert.Contains(id, targets, StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public void Every_rule_is_documented()
     {
         var folder = Path.Combine(SnapshotTests.SourceFolder, "../../../docs/reference");

@@ -17,6 +17,13 @@ public sealed class DroppedResultTests
     [InlineData("await c.TryAddAsync(new Plain(1))", "WVL041")]
     [InlineData("await s.CommitAsync(new())", "WVL041")]
     [InlineData("var b = new KvBatch().RequireAbsent(\"k\"); await c.CommitAsync(b)", "WVL041")]
+    [InlineData("var b = new KvBatch(); b.RequireAbsent(\"k\"); await c.CommitAsync(b)", "WVL041")]
+    [InlineData("await c.CommitAsync(new KvBatch().RequireAbsent(\"k\").Delete(\"l\"))", "WVL041")]
+    [InlineData(
+        "var b = new KvBatch(); _ = await c.CommitAsync(new KvBatch().RequireAbsent(\"k\")); "
+            + "await c.CommitAsync(b)",
+        null
+    )]
     public async Task A_dropped_result_is_reported_if_it_can_be_a_refusal(string code, string? rule)
     {
         var ct = TestContext.Current.CancellationToken;
@@ -40,10 +47,10 @@ public sealed class DroppedResultTests
             .GetAllDiagnosticsAsync(ct);
 
         Assert.Equal(
-            rule is null ? [] : [rule],
+            rule is null ? [] : [(rule, DiagnosticSeverity.Error)],
             found
                 .Where(one => one.Severity >= DiagnosticSeverity.Warning && one.Id != "CS1701")
-                .Select(one => one.Id)
+                .Select(one => (one.Id, one.Severity))
         );
     }
 }

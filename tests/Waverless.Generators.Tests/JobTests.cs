@@ -1,3 +1,5 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace Waverless.Generators;
@@ -6,7 +8,7 @@ public sealed class JobTests
 {
     private const string Usings = "using Waverless.Jobs.Methods;\n";
 
-    public static string[] Rules => ["WVL080", "WVL081", "WVL082", "WVL083"];
+    public static string[] Rules => ["WVL080", "WVL081", "WVL082", "WVL083", "WVL095"];
 
     [Theory]
     [InlineData(
@@ -149,5 +151,95 @@ public sealed class JobTests
             .GetAnalyzerDiagnosticsAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(rule, found.SingleOrDefault()?.Id);
+    }
+
+    [Theory]
+    [InlineData("AJobs.F(1);", DiagnosticSeverity.Error)]
+    [InlineData("new List<int>().ForEach(a => AJobs.F(a));", DiagnosticSeverity.Error)]
+    [InlineData("Action refused = () => AJobs.F(1);", DiagnosticSeverity.Warning)]
+    [InlineData("Enqueue(); JobCall Enqueue() => AJobs.F(1);", DiagnosticSeverity.Warning)]
+    public async Task A_dropped_call_is_an_error_unless_the_code_can_be_correct(
+        string code,
+        DiagnosticSeverity severity
+    )
+    {
+        var source =
+            $$"""{{Usings}} interface IA { [Job] void F(int a); } class B { void G() { {{code}} } }""";
+
+        var found = await Compiled
+            .Of(source)
+            .Output.WithAnalyzers([new JobAnalyzer()])
+            .GetAnalyzerDiagnosticsAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal(("WVL083", severity), (Assert.Single(found).Id, found[0].Severity));
+    }
+
+    [Theory]
+    [InlineData("class B : IA { public async void F() { } } class C : B;", "B.F")]
+    [InlineData("class B : IA { async void IA.F() { } }", "B.F")]
+    [InlineData("class B { public async void F() { } } class C : B, IA;", "B.F")]
+    [InlineData(
+        "class B : IA { public virtual void F() { } } class C : B { public override async void F() { } }",
+        "C.F"
+    )]
+    [InlineData(
+        "class B { [Job] public virtual void F() { } } class C : B { public override async void F() { } }",
+        "C.F"
+    )]
+    [InlineData(
+        "partial class B : IA { public partial void F(); public async partial void F() { } }",
+        "B.F"
+    )]
+    [InlineData("class B : IA { void IA.F() { } public async void F() { } }", null)]
+    [InlineData("class B : IA { public void F() { } public async void F(int a) { } }", null)]
+    public async Task An_async_void_implementation_of_a_job_is_reported(
+        string types,
+        string? method
+    )
+    {
+        var found = await Compiled
+            .Of($$"""{{Usings}} interface IA { [Job] void F(); } {{types}}""")
+            .Output.WithAnalyzers([new AsyncVoidAnalyzer()])
+            .GetAnalyzerDiagnosticsAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal(
+            method is null ? [] : [("WVL095", method)],
+            found.Select(one => (one.Id, one.GetMessage(null).Split('\'')[1]))
+        );
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("namespace Shop.Tests;")]
+    public void A_project_that_sees_the_internals_of_another_adds_its_own_functions(string space)
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var library = Compiled.Of(
+            Usings
+                + """
+                [assembly: System.Runtime.CompilerServices.InternalsVisibleTo("Sample")]
+                interface IA { [Job] void F(); }
+                """
+        );
+        var program = Compiled
+            .Compile(
+                $$"""
+                {{Usings}} {{space}}
+                interface IB { [Job] void F(); }
+                class C { void Add(Waverless.Hosting.IWaverlessBuilder w) => w.AddGeneratedFunctions(); }
+                """
+            )
+            .AddReferences(library.Output.WithAssemblyName("Library").ToMetadataReference());
+
+        Compiled.Driver().RunGeneratorsAndUpdateCompilation(program, out var output, out _, ct);
+
+        Assert.DoesNotContain(
+            output.GetDiagnostics(ct),
+            one => one.Severity == DiagnosticSeverity.Error
+        );
+        var tree = program.SyntaxTrees.Last();
+        var call = tree.GetRoot(ct).DescendantNodes().OfType<InvocationExpressionSyntax>().Single();
+        var method = output.GetSemanticModel(tree).GetSymbolInfo(call, ct).Symbol!;
+        Assert.Equal("Sample", method.ContainingAssembly.Name);
     }
 }

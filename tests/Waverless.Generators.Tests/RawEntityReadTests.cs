@@ -9,11 +9,16 @@ public sealed class RawEntityReadTests
     public static string[] Rules => ["WVL063"];
 
     [Theory]
-    [InlineData("c.GetJsonAsync<Guest>(\"g_1\")", true)]
-    [InlineData("s.GetJsonAsync<Guest?>(\"g_1\")", true)]
-    [InlineData("s.GetJsonAsync<GuestV1>(\"g_1\")", false)]
-    [InlineData("s.GetAsync(Guest.KeyOf(1))", false)]
-    public async Task A_read_that_skips_a_migration_is_reported(string read, bool isReported)
+    [InlineData("c.GetJsonAsync<Guest>(\"g_1\")", DiagnosticSeverity.Error)]
+    [InlineData("s.GetJsonAsync<Guest?>($\"g_{c}\")", DiagnosticSeverity.Error)]
+    [InlineData("s.GetJsonAsync<Guest>(Guest.KeyOf(1).Key)", DiagnosticSeverity.Error)]
+    [InlineData("s.GetJsonAsync<Guest>(\"draft_\" + c)", DiagnosticSeverity.Warning)]
+    [InlineData("s.GetJsonAsync<GuestV1>(\"g_1\")", null)]
+    [InlineData("s.GetAsync(Guest.KeyOf(1))", null)]
+    public async Task A_read_that_skips_a_migration_is_reported(
+        string read,
+        DiagnosticSeverity? severity
+    )
     {
         var ct = TestContext.Current.CancellationToken;
         var source = Compiled.Compile(
@@ -40,8 +45,10 @@ public sealed class RawEntityReadTests
             .GetAllDiagnosticsAsync(ct);
 
         Assert.Equal(
-            isReported ? Rules : [],
-            found.Where(one => one.Severity >= DiagnosticSeverity.Warning).Select(one => one.Id)
+            severity is { } expected ? [(Rules[0], expected)] : [],
+            found
+                .Where(one => one.Severity >= DiagnosticSeverity.Warning)
+                .Select(one => (one.Id, one.Severity))
         );
     }
 }

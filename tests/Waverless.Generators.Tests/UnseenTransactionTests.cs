@@ -73,4 +73,50 @@ public sealed class UnseenTransactionTests
                 .Select(one => one.Id)
         );
     }
+
+    [Theory]
+    [InlineData(Begin + Send + "t.Commit();", true)]
+    [InlineData(Begin + "if (c is null) { t.Rollback(); return; }" + Send + "t.Commit();", true)]
+    [InlineData(
+        Begin + "await jobs.InTransaction(t).EnqueueAsync(\"a/b\");" + Send + "t.Commit();",
+        true
+    )]
+    [InlineData(
+        Begin + "t.Commit();" + Send + "await using var u = c.BeginTransaction(); u.Commit();",
+        false
+    )]
+    [InlineData(Begin + "if (c is null) { t.Rollback();" + Send + "return; } t.Commit();", false)]
+    [InlineData(Begin + "jobs = jobs.InTransaction(t);" + Send + "t.Commit();", false)]
+    [InlineData(
+        Begin + "Func<Task> later = async () => {" + Send + "}; t.Commit(); await later();",
+        false
+    )]
+    [InlineData(Begin + "await MailAsync(jobs, false); t.Commit();", false)]
+    public async Task Only_a_send_that_certainly_misses_the_transaction_is_an_error(
+        string code,
+        bool isError
+    )
+    {
+        var found = await Compiled
+            .Compile(
+                $$"""
+                using System.Data.Common;
+                using Waverless.Jobs;
+                class C
+                {
+                    async Task MailAsync(IJobs jobs, bool sends) { if (sends) {{Send}} }
+                    async Task F(DbConnection c, IJobs jobs) { {{code}} }
+                    [Waverless.Jobs.Methods.Job]
+                    async Task InJob(DbConnection c, IJobs jobs) { {{code}} }
+                }
+                """
+            )
+            .WithAnalyzers([new UnseenTransactionAnalyzer()])
+            .GetAllDiagnosticsAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal(
+            isError ? Rules : [],
+            found.Where(one => one.Severity == DiagnosticSeverity.Error).Select(one => one.Id)
+        );
+    }
 }

@@ -25,6 +25,8 @@ public sealed class WorkflowAnalyzerTests
             IAsyncEnumerable<Receipt> ListAsync();
         }
 
+        public sealed class Bag { public int Size { get; set; } public string Name => "a"; }
+
         public interface IStage { Task RunAsync(); }
 
         public sealed class Stage(WorkflowContext flow) : IStage
@@ -37,6 +39,7 @@ public sealed class WorkflowAnalyzerTests
             public static Task<T> Quick<T>(this WorkflowContext flow, Func<T> run) =>
                 flow.Step("quick", () => Task.FromResult(run()));
             public static Task Notify(WorkflowContext flow, string to) => flow.Call("mail/send", to);
+            public static void Measure(object value) { }
             public static async Task Twice(Func<Task> run) { await run(); await run(); }
             public static async Task Both(Task first, Task second) { await first; await second; }
         }
@@ -55,7 +58,7 @@ public sealed class WorkflowAnalyzerTests
 
     [Theory]
     [MemberData(nameof(WorkflowMistakes.All), MemberType = typeof(WorkflowMistakes))]
-    public async Task A_mistake_gets_one_warning_with_its_fix(
+    public async Task A_mistake_gets_one_diagnostic_with_its_fix(
         string rule,
         string statements,
         string reported,
@@ -65,7 +68,11 @@ public sealed class WorkflowAnalyzerTests
         var finding = Assert.Single(await AnalyzeAsync(Workflow(statements)));
 
         Assert.Equal((rule, reported), (finding.Id, CodeOf(finding)));
-        Assert.Equal(DiagnosticSeverity.Warning, finding.Severity);
+        Assert.Equal(
+            WorkflowMistakes.Errors.Contains(rule),
+            finding.DefaultSeverity == DiagnosticSeverity.Error
+        );
+        Assert.True(finding.Severity >= DiagnosticSeverity.Warning);
         Assert.Contains(message, finding.GetMessage(), StringComparison.Ordinal);
     }
 
@@ -168,6 +175,134 @@ public sealed class WorkflowAnalyzerTests
     )]
     public async Task Correct_code_gets_no_warning(string statements) =>
         Assert.Empty(await AnalyzeAsync(Workflow(statements)));
+
+    [Theory]
+    [InlineData("WVL022", "await flow.Call(id, DateTime.UtcNow);")]
+    [InlineData("WVL022", "if (DateTime.Now.Hour > 9) await flow.Call(id);")]
+    [InlineData("WVL022", "var w = Stopwatch.StartNew(); await flow.Call(id, w.Elapsed);")]
+    [InlineData("WVL022", "log.LogInformation(\"{A}\", await flow.Call(id, DateTime.Now));")]
+    [InlineData(
+        "WVL023",
+        "var key = $\"{Guid.NewGuid()}\"; await flow.Step(id, () => bank.PayAsync(key));"
+    )]
+    [InlineData(
+        "WVL023",
+        "List<Guid> all = []; all.Add(Guid.NewGuid()); await flow.Call(id, all);"
+    )]
+    [InlineData("WVL023", "await flow.Call(id, ids.Select(_ => Guid.NewGuid()));")]
+    [InlineData("WVL023", "await flow.Call(id, Next()); Guid Next() => Guid.NewGuid();")]
+    [InlineData("WVL035", "await flow.Call(id, id.GetHashCode() % 4);")]
+    [InlineData("WVL027", "await flow.Step(id, async () => flow.ContinueAsNew(1));")]
+    [InlineData("WVL027", "await flow.Call(id, flow.IdempotencyKey);")]
+    [InlineData(
+        "WVL028",
+        "var n = 0; await flow.Step(id, async () => { n = 5; }); await flow.Call(id, n);"
+    )]
+    [InlineData(
+        "WVL028",
+        "var n = 0; await flow.Step(id, async () => { n++; }); await flow.Step(id, async () => n);"
+    )]
+    [InlineData(
+        "WVL028",
+        "var n = 0; await flow.Step(id, Run); if (n > 0) return; async Task Run() => n++;"
+    )]
+    [InlineData(
+        "WVL028",
+        "List<int> all = []; await flow.Step(id, async () => all.Add(1)); await flow.Call(id, all.Count);"
+    )]
+    [InlineData(
+        "WVL028",
+        "var b = new Bag(); await flow.Step(id, async () => b.Size = 1); await flow.Call(id, b);"
+    )]
+    [InlineData("WVL028", "await flow.Step(id, async () => ids[0] = id); await flow.Call(ids[0]);")]
+    [InlineData("WVL029", "_ = flow.Step(id, Pay); await flow.Call(id);")]
+    [InlineData("WVL029", "await flow.Call(id); _ = Flows.Notify(flow, id);")]
+    [InlineData(
+        "WVL033",
+        "List<Task> l = []; for (var i = 0; i < 3; i++) l.Add(flow.Step(id, async () => i));"
+    )]
+    public async Task A_certain_mistake_is_an_error(string rule, string statements)
+    {
+        var finding = Assert.Single(await AnalyzeAsync(Workflow(statements)));
+
+        Assert.Equal((rule, DiagnosticSeverity.Error), (finding.Id, finding.Severity));
+    }
+
+    [Theory]
+    [InlineData("WVL022", "await flow.Call(id); Flows.Measure(DateTime.UtcNow);")]
+    [InlineData(
+        "WVL022",
+        "var w = Stopwatch.StartNew(); await flow.Call(id); Flows.Measure(w.Elapsed);"
+    )]
+    [InlineData("WVL022", "await flow.Call(id); await Flows.Twice(async () => _ = DateTime.Now);")]
+    [InlineData("WVL028", "var n = 0; await flow.Step(id, async () => ++n);")]
+    [InlineData(
+        "WVL028",
+        "var n = 0; n = await flow.Step(id, async () => ++n); await flow.Call(id, n);"
+    )]
+    [InlineData(
+        "WVL028",
+        "var n = 0; await flow.Step(id, async () => ++n); log.LogInformation(\"{N}\", n);"
+    )]
+    [InlineData(
+        "WVL028",
+        "var n = 0; await flow.Step(id, async () => ++n); n = 2; await flow.Call(id, n);"
+    )]
+    [InlineData(
+        "WVL028",
+        "var b = new Bag(); await flow.Step(id, async () => b.Size = 1); await flow.Call(b.Name);"
+    )]
+    [InlineData(
+        "WVL028",
+        "var b = flow.Services.GetRequiredService<Bag>(); await flow.Step(id, async () => b.Size = 1); await flow.Step(id, async () => b.Size);"
+    )]
+    [InlineData("WVL029", "_ = Flows.Notify(flow, id); await flow.WaitForEvent(id);")]
+    public async Task Code_that_can_be_correct_gets_only_a_warning(string rule, string statements)
+    {
+        var finding = Assert.Single(await AnalyzeAsync(Workflow(statements)));
+
+        Assert.Equal((rule, DiagnosticSeverity.Warning), (finding.Id, finding.Severity));
+    }
+
+    [Theory]
+    [InlineData(
+        "var w = Stopwatch.StartNew(); await flow.Call(id); w.Stop(); log.LogInformation(\"{T}\", w.Elapsed);"
+    )]
+    [InlineData(
+        "var a = DateTime.UtcNow; await flow.Call(id); var t = DateTime.UtcNow - a; if (t > day) log.LogWarning(\"Slow\");"
+    )]
+    [InlineData("using var s = log.BeginScope(Guid.NewGuid()); await flow.Call(id);")]
+    [InlineData("Activity.Current?.SetTag(id, DateTime.UtcNow); await flow.Call(id);")]
+    [InlineData(
+        "new System.Diagnostics.Metrics.Meter(id).CreateGauge<long>(id).Record(Stopwatch.GetTimestamp());"
+    )]
+    [InlineData("var dice = new Random(); await flow.Step(id, async () => dice.Next());")]
+    [InlineData(
+        "List<Task> l = []; for (int i = 0, n = 3; i < n; i++) l.Add(flow.Step(id, async () => n));"
+    )]
+    [InlineData(
+        "List<Task> l = []; for (var i = 0; ; i++) if (i > 2) { l.Add(flow.Step(id, async () => i)); break; }"
+    )]
+    public async Task A_value_that_cannot_change_the_replay_is_not_reported(string statements) =>
+        Assert.Empty(await AnalyzeAsync(Workflow(statements)));
+
+    [Fact]
+    public async Task A_method_that_a_step_of_another_class_can_call_gets_only_warnings()
+    {
+        var findings = await AnalyzeAsync(
+            """
+            public class Audit
+            {
+                public string Describe(WorkflowContext flow) => $"{flow.IdempotencyKey} {DateTime.UtcNow}";
+            }
+            """
+        );
+
+        Assert.Equal(
+            [DiagnosticSeverity.Warning, DiagnosticSeverity.Warning],
+            findings.Select(one => one.Severity)
+        );
+    }
 
     [Fact]
     public async Task Only_workflows_are_checked_in_top_level_statements()

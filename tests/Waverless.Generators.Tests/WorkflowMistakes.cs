@@ -3,6 +3,10 @@ namespace Waverless.Generators;
 /// <summary>Workflow code that the analyzer reports.</summary>
 public static class WorkflowMistakes
 {
+    /// <summary>The rules that are errors where the mistake is certain.</summary>
+    public static string[] Errors =>
+        ["WVL022", "WVL023", "WVL027", "WVL028", "WVL029", "WVL033", "WVL035"];
+
     /// <summary>Rule, statements of a workflow, the reported code, and a part of the message.</summary>
     public static TheoryData<string, string, string, string> All =>
         new()

@@ -33,9 +33,14 @@ internal static class LostState
         };
         var variable = VariablesOf(target)
             .FirstOrDefault(one => code.IsWorkflow(one.ContainingSymbol));
-        return variable is null
-            ? null
-            : Diagnostic.Create(Rules.StepAssigns, operation.Syntax.GetLocation(), variable.Name);
+        if (variable is null)
+        {
+            return null;
+        }
+
+        var isAssignment = operation is not IInvocationOperation;
+        var isCertain = new StepChanges(target!, variable, code).IsReadLater(isAssignment);
+        return Rules.StepAssigns.At(operation, isCertain, variable.Name);
     }
 
     /// <summary>Reports a mistake in workflow code. Returns null if there is none.</summary>

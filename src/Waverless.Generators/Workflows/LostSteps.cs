@@ -14,7 +14,7 @@ internal static class LostSteps
             isStep || operation.CallsContext("Compensable") || operation.PassesContext();
         if (runsSteps && IsDiscarded(operation))
         {
-            return Diagnostic.Create(Rules.StepNotAwaited, operation.Syntax.GetLocation());
+            return Rules.StepNotAwaited.At(operation, !IsBackgroundBranch(operation));
         }
 
         if (isStep && FindLoopVariable((IInvocationOperation)operation) is { Syntax: var variable })
@@ -32,6 +32,21 @@ internal static class LostSteps
         || task.UsesOfVariable()?.Any() == false
         || task.Body().Parent?.DeclaredFunction() is { IsAsync: true, ReturnsVoid: true };
 
+    /// <summary>Returns whether a method runs on purpose beside the work that follows its call.</summary>
+    private static bool IsBackgroundBranch(IOperation task) =>
+        task.PassesContext()
+        && task.Parent is ISimpleAssignmentOperation { Target: IDiscardOperation }
+        && task.Body()
+            .OwnOperations()
+            .Any(one => one is IAwaitOperation && one.Syntax.SpanStart > task.Syntax.Span.End);
+
+    private static bool IsChanged(IOperation use) =>
+        use.Parent
+            is IIncrementOrDecrementOperation
+                or IArgumentOperation { Parameter.RefKind: RefKind.Ref }
+        || use.IsAssigned()
+        || (use.Parent as IAssignmentOperation)?.Target == use;
+
     /// <summary>Finds a step's use of the variable of a loop that does not await the step.</summary>
     private static IOperation? FindLoopVariable(IInvocationOperation step) =>
         (
@@ -42,10 +57,14 @@ internal static class LostSteps
                 !loop
                     .Body.OwnOperations()
                     .Any(one =>
-                        one is IAwaitOperation or IReturnOperation
+                        one
+                            is IAwaitOperation
+                                or IReturnOperation
+                                or IBranchOperation { BranchKind: BranchKind.Break }
                         && one.Syntax.Span.End >= step.Syntax.Span.End
                     )
             from variable in loop.Locals
+            where loop.UsesOf(variable).Any(IsChanged)
             from code in step.Arguments.Where(argument =>
                 argument.Value is IDelegateCreationOperation { Target: IAnonymousFunctionOperation }
             )

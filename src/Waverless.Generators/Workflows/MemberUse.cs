@@ -97,7 +97,7 @@ internal sealed record MemberUse(
     /// <summary>
     /// Creates a diagnostic whose message contains the member's name and <paramref name="text"/>.
     /// </summary>
-    public Diagnostic Report(DiagnosticDescriptor rule, string text)
+    public Diagnostic Report(DiagnosticDescriptor rule, string text, bool isCertain = true)
     {
         var name = Member switch
         {
@@ -105,6 +105,6 @@ internal sealed record MemberUse(
             IMethodSymbol { IsExtensionMethod: true } => Member.Name,
             _ => $"{Member.ContainingType.Name}.{Member.Name}",
         };
-        return Diagnostic.Create(rule, Operation.Syntax.GetLocation(), name, text);
+        return rule.At(Operation, isCertain, name, text);
     }
 }

@@ -144,6 +144,25 @@ internal static class Symbols
     public static IOperation Body(this IOperation operation) =>
         operation.Ancestors().LastOrDefault() ?? operation;
 
+    /// <summary>Returns the body of the member that contains an operation.</summary>
+    public static IOperation Root(this IOperation operation) =>
+        operation.Parent?.Root() ?? operation;
+
+    /// <summary>Returns whether an expression only receives a value.</summary>
+    public static bool IsAssigned(this IOperation operation) =>
+        operation.Parent switch
+        {
+            ISimpleAssignmentOperation assignment => assignment.Target == operation,
+            IDeconstructionAssignmentOperation assignment => assignment.Target == operation,
+            ITupleOperation tuple => tuple.IsAssigned(),
+            IArgumentOperation { Parameter.RefKind: RefKind.Out } => true,
+            _ => false,
+        };
+
+    /// <summary>Returns whether a symbol is in the namespace <c>System</c>, or below it.</summary>
+    public static bool IsOfSystem(this ISymbol symbol) =>
+        symbol.ContainingNamespace?.ToDisplayString().Split('.')[0] == "System";
+
     /// <summary>Returns the call that gets the lambda around an operation. Null if there is none.</summary>
     public static IInvocationOperation? ReceiverOfLambda(this IOperation operation) =>
         (operation.Body().Parent as IAnonymousFunctionOperation)

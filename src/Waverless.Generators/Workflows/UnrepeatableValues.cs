@@ -8,7 +8,7 @@ internal static class UnrepeatableValues
 {
     /// <summary>
     /// Returns a diagnostic if an operation reads the clock or creates a random value. Returns null
-    /// for other operations, and if the value is only logged.
+    /// for other operations, and if only logs, metrics and traces get the value.
     /// </summary>
     /// <param name="operation">Operation in workflow code.</param>
     /// <param name="flow">Name of the workflow context variable.</param>
@@ -20,13 +20,36 @@ internal static class UnrepeatableValues
             return null;
         }
 
-        var finding =
-            ReadsClock(use, code) ? use.Report(Rules.WorkflowClock, flow)
-            : FixOfRandom(use, flow, code) is { } fix ? use.Report(Rules.WorkflowRandom, fix)
-            : IsUnstableHash(use)
-                ? use.Report(Rules.UnstableHash, "use a stable hash, such as SHA256")
+        if (FindRule(use, flow, code) is not var (rule, fix))
+        {
+            return null;
+        }
+
+        var reach = ValueReach.Of(operation);
+        return reach == Reach.Observed
+            ? null
+            : use.Report(rule, fix, reach == Reach.Used && code.IsCertainlyReplayed(operation));
+    }
+
+    private static (DiagnosticDescriptor Rule, string Fix)? FindRule(
+        MemberUse use,
+        string flow,
+        WorkflowCode code
+    )
+    {
+        if (ReadsClock(use, code))
+        {
+            return (Rules.WorkflowClock, flow);
+        }
+
+        if (FixOfRandom(use, flow, code) is { } fix)
+        {
+            return (Rules.WorkflowRandom, fix);
+        }
+
+        return IsUnstableHash(use)
+            ? (Rules.UnstableHash, "use a stable hash, such as SHA256")
             : null;
-        return finding is null || operation.Ancestors().Any(IsLogging) ? null : finding;
     }
 
     private static bool IsUnstableHash(MemberUse use) =>
@@ -71,19 +94,4 @@ internal static class UnrepeatableValues
                 $"create the value in '{flow}.Step', or use '{flow}.Random' if it is not a secret",
             _ => null,
         };
-
-    /// <summary>
-    /// Returns whether an operation is a logging call. A value that is only logged does not change
-    /// what the workflow does.
-    /// </summary>
-    private static bool IsLogging(IOperation operation) =>
-        operation is IInvocationOperation
-        && MemberUse.Of(operation) is { } use
-        && (
-            use.Type is "System.Console" or "System.Diagnostics.Debug" or "System.Diagnostics.Trace"
-            || (
-                use.Member is IMethodSymbol { ReturnsVoid: true }
-                && use.InputTypes.Any(type => type is { Name: "ILogger" })
-            )
-        );
 }

@@ -83,7 +83,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
     private static IEnumerable<Diagnostic> Check(WorkflowCode code)
     {
         var findings = code
-            .InSteps.Select(one => CheckInStep(one) ?? LostState.CheckInStep(one, code))
+            .InSteps.Select(one => CheckInStep(one, code) ?? LostState.CheckInStep(one, code))
             .ToList();
         foreach (var (operation, flow) in code.InWorkflows)
         {
@@ -94,7 +94,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
                     ?? LostState.Check(operation, flow)
                     ?? LostSteps.Check(operation)
                     ?? LateCompensations.Check(operation, flow)
-                    ?? CheckInWorkflow(operation)
+                    ?? CheckInWorkflow(operation, code)
             );
         }
 
@@ -110,15 +110,16 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             .Concat(scoped.OfType<Diagnostic>());
     }
 
-    private static Diagnostic? CheckInWorkflow(IOperation operation) =>
+    private static Diagnostic? CheckInWorkflow(IOperation operation, WorkflowCode code) =>
         MemberUse.Of(operation) is { } use && use.Member.ContextRole() == "IdempotencyKey"
             ? use.Report(
                 Rules.MisplacedMember,
-                "the workflow throws an exception; read it inside the step"
+                "the workflow throws an exception; read it inside the step",
+                code.IsCertainlyReplayed(operation) && !code.IsStep(code.FunctionOf(operation))
             )
             : null;
 
-    private static Diagnostic? CheckInStep(IOperation operation)
+    private static Diagnostic? CheckInStep(IOperation operation, WorkflowCode code)
     {
         if (MemberUse.Of(operation) is not { } use || !use.Member.IsContextMember())
         {
@@ -134,6 +135,11 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
                     + "after the step",
             _ => null,
         };
-        return problem is null ? null : use.Report(Rules.MisplacedMember, $"a step {problem}");
+
+        // A method that workflow code also calls can have a branch for each caller.
+        var isCertain = code.IsOnlyStep(code.FunctionOf(operation));
+        return problem is null
+            ? null
+            : use.Report(Rules.MisplacedMember, $"a step {problem}", isCertain);
     }
 }

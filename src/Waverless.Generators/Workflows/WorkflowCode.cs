@@ -1,5 +1,6 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Operations;
+using Waverless.Generators.Reading;
 
 namespace Waverless.Generators.Workflows;
 
@@ -20,6 +21,10 @@ internal sealed class WorkflowCode
     private readonly Dictionary<IOperation, ISymbol> _functions = [];
     private readonly Dictionary<ISymbol, List<IOperation>> _uses = new(Comparer);
     private readonly HashSet<ISymbol> _steps = new(Comparer);
+    private readonly HashSet<ISymbol> _certain = new(Comparer);
+
+    // Delegates that a method of the program or of a library gets. That method can run them in a step.
+    private readonly HashSet<ISymbol> _handedOver = new(Comparer);
 
     // Maps workflow code to the name of its workflow context variable, which diagnostics quote.
     private readonly Dictionary<ISymbol, string> _workflows = new(Comparer);
@@ -42,6 +47,11 @@ internal sealed class WorkflowCode
             {
                 MarkAsWorkflow(function, flow);
             }
+        }
+
+        foreach (var function in _workflows.Keys.Where(IsProvenWorkflow))
+        {
+            MarkAsCertain(function);
         }
     }
 
@@ -95,6 +105,25 @@ internal sealed class WorkflowCode
     /// <summary>Returns whether a function is workflow code.</summary>
     public bool IsWorkflow(ISymbol function) => _workflows.ContainsKey(function);
 
+    /// <summary>Returns whether a step runs a function.</summary>
+    public bool IsStep(ISymbol function) => _steps.Contains(function);
+
+    /// <summary>Returns whether only steps call a function.</summary>
+    public bool IsOnlyStep(ISymbol function) =>
+        !IsWorkflow(function)
+        && UsesOf(function).All(use => use is not IInvocationOperation || IsStep(FunctionOf(use)));
+
+    /// <summary>
+    /// Returns false for an operation in workflow code that a step can run instead. For example, a step of
+    /// another class can call a method that only reads the id of the context.
+    /// </summary>
+    public bool IsCertainlyReplayed(IOperation operation) =>
+        _certain.Contains(FunctionOf(operation))
+        && !(
+            operation is IMethodReferenceOperation group
+            && _handedOver.Contains(group.Method.OriginalDefinition)
+        );
+
     /// <summary>Returns the operations of the function that declares a variable.</summary>
     public IEnumerable<IOperation> OperationsAround(ILocalSymbol variable) =>
         OperationsOf(variable.ContainingSymbol);
@@ -134,6 +163,32 @@ internal sealed class WorkflowCode
                 .FirstOrDefault()
                 ?.Syntax.ToString()
             : null;
+    }
+
+    private bool IsProvenWorkflow(ISymbol function) =>
+        function.Find(Names.Workflow) is not null
+        || OperationsOf(function).Exists(one => MemberUse.Of(one) is { IsRecorded: true })
+        || UsesOf(function)
+            .Any(use =>
+                use is not IInvocationOperation
+                && use.Ancestors().OfType<IInvocationOperation>().FirstOrDefault()
+                    is { TargetMethod.Name: "AddWorkflow" }
+            );
+
+    private void MarkAsCertain(ISymbol node)
+    {
+        if (!_certain.Add(node))
+        {
+            return;
+        }
+
+        foreach (
+            var callee in CalleesOf(node)
+                .Where(one => IsWorkflow(one) && !_handedOver.Contains(one))
+        )
+        {
+            MarkAsCertain(callee);
+        }
     }
 
     private void MarkCalleesAsSteps(ISymbol step)
@@ -238,6 +293,19 @@ internal sealed class WorkflowCode
         else if (CallerOf(function, use) is { } caller)
         {
             Add(_callees, caller, target);
+            if (
+                use
+                    is IArgumentOperation
+                    {
+                        Parent: IInvocationOperation { TargetMethod: var receiver }
+                    }
+                && !receiver.IsContextMember()
+                && !receiver.IsOfSystem()
+            )
+            {
+                _handedOver.Add(target);
+            }
+
             if (value is IMethodReferenceOperation)
             {
                 _groupCallers[value] = caller;

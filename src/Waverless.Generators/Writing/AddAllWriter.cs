@@ -7,7 +7,17 @@ internal static class AddAllWriter
 {
     public const string Method = "AddGeneratedFunctions";
 
-    public static string Write(IEnumerable<FunctionSet> sets, IEnumerable<ClientModel> clients)
+    public const string Class =
+        "Microsoft.Extensions.DependencyInjection.WaverlessGeneratedFunctions";
+
+    /// <param name="sets">The classes with functions.</param>
+    /// <param name="clients">The typed clients.</param>
+    /// <param name="hasRival">Whether another assembly shows its method with <c>InternalsVisibleTo</c>.</param>
+    public static string Write(
+        IEnumerable<FunctionSet> sets,
+        IEnumerable<ClientModel> clients,
+        bool hasRival
+    )
     {
         var code = SetWriter
             .Begin()
@@ -34,6 +44,26 @@ internal static class AddAllWriter
             );
         }
 
-        return code.Line("return waverless;").Close().Close().Close().ToString();
+        code.Line("return waverless;").Close().Close().Close();
+        if (hasRival)
+        {
+            WritePreferred(code);
+        }
+
+        return code.ToString();
     }
+
+    // The compiler searches the global namespace before the namespaces that the file's directives import.
+    private static void WritePreferred(CodeText code) =>
+        code.Line()
+            .MarkGenerated()
+            .Open("internal static class WaverlessOwnFunctions")
+            .Line(
+                "/// <summary>Adds all functions of this assembly's classes with [Functions].</summary>"
+            )
+            .Line(
+                $"public static {SetWriter.Builder} {Method}(this {SetWriter.Builder} waverless) =>"
+            )
+            .Line($"    global::{Class}.{Method}(waverless);")
+            .Close();
 }
