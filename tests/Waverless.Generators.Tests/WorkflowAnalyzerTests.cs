@@ -254,7 +254,8 @@ public sealed class WorkflowAnalyzerTests
     )]
     [InlineData(
         "WVL028",
-        "var b = flow.Services.GetRequiredService<Bag>(); await flow.Step(id, async () => b.Size = 1); await flow.Step(id, async () => b.Size);"
+        "var b = flow.Services.GetRequiredService<Bag>(); "
+            + "await flow.Step(id, async () => b.Size = 1); await flow.Step(id, async () => b.Size);"
     )]
     [InlineData("WVL029", "_ = Flows.Notify(flow, id); await flow.WaitForEvent(id);")]
     public async Task Code_that_can_be_correct_gets_only_a_warning(string rule, string statements)
@@ -269,7 +270,8 @@ public sealed class WorkflowAnalyzerTests
         "var w = Stopwatch.StartNew(); await flow.Call(id); w.Stop(); log.LogInformation(\"{T}\", w.Elapsed);"
     )]
     [InlineData(
-        "var a = DateTime.UtcNow; await flow.Call(id); var t = DateTime.UtcNow - a; if (t > day) log.LogWarning(\"Slow\");"
+        "var a = DateTime.UtcNow; await flow.Call(id); var t = DateTime.UtcNow - a; "
+            + "if (t > day) log.LogWarning(\"Slow\");"
     )]
     [InlineData("using var s = log.BeginScope(Guid.NewGuid()); await flow.Call(id);")]
     [InlineData("Activity.Current?.SetTag(id, DateTime.UtcNow); await flow.Call(id);")]

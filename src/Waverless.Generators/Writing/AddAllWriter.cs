@@ -12,7 +12,7 @@ internal static class AddAllWriter
 
     /// <param name="sets">The classes with functions.</param>
     /// <param name="clients">The typed clients.</param>
-    /// <param name="hasRival">Whether another assembly shows its method with <c>InternalsVisibleTo</c>.</param>
+    /// <param name="hasRival">Whether the method of another assembly is accessible too.</param>
     public static string Write(
         IEnumerable<FunctionSet> sets,
         IEnumerable<ClientModel> clients,

@@ -58,9 +58,10 @@ internal sealed class UnsentParts
         Shapes.GetValue(contract, static one => new(one));
 
     private static string Describe(JsonPropertyInfo? member) =>
-        member is null
-            ? "it"
-            : $"'{member.DeclaringType.Name}.{(member.AttributeProvider as MemberInfo)?.Name ?? member.Name}'";
+        member is null ? "it" : $"'{member.DeclaringType.Name}.{NameOf(member)}'";
+
+    private static string NameOf(JsonPropertyInfo member) =>
+        (member.AttributeProvider as MemberInfo)?.Name ?? member.Name;
 
     private static object? ComparerOf(object collection)
     {

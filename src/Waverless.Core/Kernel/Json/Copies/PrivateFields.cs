@@ -60,13 +60,13 @@ internal sealed class PrivateFields
         return ContractTraits.IsChanged;
     }
 
-    /// <summary>Returns whether the code of the program or of one of its libraries declares a field.</summary>
+    /// <summary>Returns whether the program or one of its libraries declares a field.</summary>
     public static bool IsOwnedByUser(FieldInfo field) =>
         field.DeclaringType is { Assembly.IsDynamic: false } owner
         && owner.Assembly != typeof(PrivateFields).Assembly
         && !HiddenState.IsOfFramework(owner);
 
-    /// <summary>Returns false for a lock, a service, a cache, and a field that is omitted on purpose.</summary>
+    /// <summary>Returns false for a lock, a service, a cache, and an omitted field.</summary>
     public static bool IsState(FieldInfo field) =>
         !HiddenState.IsInfrastructure(field.FieldType)
         && !IsLock(field)

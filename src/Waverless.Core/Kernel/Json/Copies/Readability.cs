@@ -4,12 +4,12 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Waverless.Serialization;
 
-/// <summary>Finds values that System.Text.Json writes, but cannot read as the same type. Thread-safe.</summary>
+/// <summary>Finds values whose JSON cannot be read as their own type. Thread-safe.</summary>
 internal static class Readability
 {
     private static readonly ConditionalWeakTable<JsonTypeInfo, StrongBox<bool>> Certain = [];
 
-    /// <summary>Returns whether every value of a type can be read, so that no read needs to be tried.</summary>
+    /// <summary>Returns whether every value of a type can be read, so that none is tried.</summary>
     public static bool IsCertain(JsonTypeInfo type) =>
         Certain.GetValue(type, static one => new(AreReadable(JsonCodec.Of(one).Contract))).Value;
 
