@@ -33,6 +33,7 @@ public sealed class FailureTests(RulesFixture rules)
     [InlineData("surrogate", "lone surrogate")]
     [InlineData("divide", "DivideByZeroException")]
     [InlineData("nan", "cannot be written as valid JSON")]
+    [InlineData("private", "loses '_cents'")]
     [InlineData("exit", "exited with code 0")]
     [InlineData("fail fast", "FailFast: stop")]
     [InlineData("unobserved write", "not awaited has failed: HostException")]

@@ -49,7 +49,8 @@ public sealed class PrivateFieldTests : IAsyncLifetime
 
     [Fact]
     public Task Every_channel_refuses_exactly_the_values_with_a_lost_field() =>
-        Gen.Int[0, Changes.Length - 1].Select(at => Changes[at])
+        Gen.Int[0, Changes.Length - 1]
+            .Select(at => Changes[at])
             .Array[0, 3]
             .Seeded()
             .SampleAsync(
@@ -116,6 +117,7 @@ public sealed class PrivateFieldTests : IAsyncLifetime
                 ),
             async () => await Store.CommitAsync(new KvBatch().SetJson("key", account)),
             async () => await Store.EnqueueJsonAsync("take", account),
+            async () => await Store.EnqueueJsonAsync<object>("take", account),
             async () => await Store.SaveAsync(account),
             async () => await Store.SaveAsync(new Bank(1, account)),
             async () =>

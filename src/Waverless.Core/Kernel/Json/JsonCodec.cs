@@ -440,11 +440,36 @@ internal sealed class JsonCodec
         }
 
         losses.Report(scope?.FindHiddenLoss(ofCopy));
-        losses.Report(losses.IncludesPrivate ? scope?.FindPrivateLoss(ofCopy) : null);
+        if (losses.IncludesPrivate && scope is { HasPrivateFields: true })
+        {
+            losses.Report(scope.FindPrivateLoss(ofCopy) ?? FindPrivateLossOfOwnType(value));
+        }
+
         losses.Report(stale?.Found);
 
         JsonNode? Parse(byte[] text) =>
             JsonNode.Parse(text, null, new() { MaxDepth = Contract.Options.MaxDepth });
+    }
+
+    /// <summary>The copy of a value that is declared as object has no fields to compare.</summary>
+    private Loss? FindPrivateLossOfOwnType(object? value)
+    {
+        if (
+            _declared.Type != typeof(object)
+            || value is null
+            || PolymorphicBase.ContractOf(value.GetType(), _declared.Options) is not { } own
+        )
+        {
+            return null;
+        }
+
+        Loss? found = null;
+        var collector = new LossPolicy(loss => found = loss.IsPrivate ? loss : found)
+        {
+            IncludesPrivate = true,
+        };
+        Of(own).Write(value, collector);
+        return found;
     }
 
     private string AddPath<T>(T value, string loss)

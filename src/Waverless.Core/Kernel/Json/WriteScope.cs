@@ -21,6 +21,8 @@ internal sealed class WriteScope : IDisposable
 
     public bool HasOmissions => _omitted is not null || _hidden is not null;
 
+    public bool HasPrivateFields => _hidden?.Exists(one => one.Loss.IsPrivate) == true;
+
     /// <summary>The objects that are being written, outermost first.</summary>
     public List<object> Owners => field ??= [];
 

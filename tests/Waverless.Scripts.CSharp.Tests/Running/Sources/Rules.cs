@@ -82,6 +82,17 @@ public class Payment;
 
 public sealed class Card : Payment;
 
+public sealed class Purse
+{
+    private int _cents;
+
+    public Purse Add(int cents)
+    {
+        _cents += cents;
+        return this;
+    }
+}
+
 public sealed class Part : IValidatableObject
 {
     [Range(1, 9)]
@@ -274,6 +285,8 @@ public static class Faults
             case "string":
                 // Unchanged Mono loses the second argument without SSA form.
                 return new string('a', how.Length);
+            case "private":
+                return new Purse().Add(5);
             case "nan":
                 return double.NaN;
             case "exit":

@@ -34,7 +34,10 @@ public sealed class JobArgumentTests
 
     [Fact]
     public void A_call_refuses_exactly_the_arguments_that_would_change() =>
-        Gen.Select(Gen.Int[0, Changes.Length - 1].Select(at => Changes[at]).Array[0, 2], Gen.Int[0, 2])
+        Gen.Select(
+                Gen.Int[0, Changes.Length - 1].Select(at => Changes[at]).Array[0, 2],
+                Gen.Int[0, 2]
+            )
             .Seeded()
             .Sample(
                 (changes, depth) =>

@@ -21,7 +21,8 @@ public sealed class JobInstanceTests
 
     [Fact]
     public Task Other_services_of_an_interface_neither_run_nor_are_created() =>
-        Gen.Int[0, Registrations.Length - 1].Select(at => Registrations[at])
+        Gen.Int[0, Registrations.Length - 1]
+            .Select(at => Registrations[at])
             .Array[1, 4]
             .Seeded()
             .SampleAsync(
