@@ -10,6 +10,8 @@ namespace Waverless.EntityFrameworkCore;
 /// <summary>The changes of a function's context that its code has not tried to save.</summary>
 internal sealed class ContextChanges : IUnsavedChanges
 {
+    private const int NamesShown = 5;
+
     private readonly DbContext _context;
     private readonly ContextTransactions _transactions;
     private readonly RunDatabase _database;
@@ -17,13 +19,9 @@ internal sealed class ContextChanges : IUnsavedChanges
     // The entities that have changed since the last save. A disposed context cannot list them.
     private readonly HashSet<object> _changed = new(ReferenceEqualityComparer.Instance);
 
-    // The entities that are still pending after the last save, and whether that save has written them.
+    // The entities that are still pending after the last save, which has failed or has not accepted them.
     private HashSet<object>? _attempted;
-    private bool _areWritten;
     private int _writesBefore;
-
-    // The entities that were pending at a rollback to a savepoint. They can belong to either side of it.
-    private HashSet<object>? _undone;
 
     // Saves that have begun without succeeding or failing. EF Core reports neither cancellations nor the
     // exceptions of interceptors.
@@ -40,10 +38,7 @@ internal sealed class ContextChanges : IUnsavedChanges
             _unfinished++;
         };
         context.SavedChanges += (_, saved) =>
-            EndSave(
-                saved.AcceptAllChangesOnSuccess ? null : FindPending(_context),
-                areWritten: true
-            );
+            EndSave(saved.AcceptAllChangesOnSuccess ? null : FindPending(_context));
         context.SaveChangesFailed += (_, failed) =>
         {
             // The later statements of a batch fail in its reader, which no interceptor reports.
@@ -55,7 +50,7 @@ internal sealed class ContextChanges : IUnsavedChanges
                 );
             }
 
-            EndSave(FindPending(_context), areWritten: false);
+            EndSave(FindPending(_context));
             if (database.WriteCount > _writesBefore)
             {
                 database.OnRollback(
@@ -73,8 +68,6 @@ internal sealed class ContextChanges : IUnsavedChanges
             ReferenceEqualityComparer.Instance
         );
 
-    public void OnUndone() => _undone = _transactions.IsDisposed ? null : FindPending(_context);
-
     public bool HasChanges()
     {
         if (_unfinished > 0)
@@ -90,23 +83,49 @@ internal sealed class ContextChanges : IUnsavedChanges
                 && _attempted?.IsSupersetOf(FindPending(_context)) != true;
     }
 
-    public Task SaveAsync(CancellationToken ct) =>
-        _unfinished > 0 ? Task.CompletedTask
-        : _transactions.IsDisposed
-            ? throw new InvalidOperationException(
-                $"'{_context.GetType().Name}' was disposed with unsaved changes. Call SaveChanges first."
-            )
-        : _undone?.Overlaps(FindPending(_context)) == true
-            ? throw new InvalidOperationException(
-                $"'{_context.GetType().Name}' still has changes from before RollbackToSavepoint. Call "
-                    + "ChangeTracker.Clear() to discard them, or SaveChanges to keep them."
-            )
-        : _areWritten && _attempted?.Overlaps(FindPending(_context)) == true
-            ? throw new InvalidOperationException(
-                $"'{_context.GetType().Name}' has unsaved changes, and others that it has saved but not "
-                    + "accepted. Call ChangeTracker.AcceptAllChanges() after SaveChanges(false)."
-            )
-        : _context.SaveChangesAsync(ct);
+    public string Describe()
+    {
+        const string Fix =
+            "Call SaveChanges to keep them. To change an entity only in memory, load it with "
+            + "AsNoTracking, or call ChangeTracker.Clear().";
+        var name = _context.GetType().Name;
+        if (_transactions.IsDisposed)
+        {
+            var types = _changed.Select(entity => entity.GetType().Name);
+            return $"'{name}' was disposed with unsaved changes: {List(types)}. {Fix}";
+        }
+
+        var changes = List(
+            _context
+                .ChangeTracker.Entries()
+                .Where(entry => IsPending(entry) && _attempted?.Contains(entry.Entity) != true)
+                .Select(Describe)
+        );
+        return _transactions.Database is null
+            ? $"The run has changed a '{name}' that is not in its transaction: {changes}. "
+                + $"{SeparateWrites.AdviceFor(SeparateWrites.Run)} To change an entity only in memory, "
+                + "load it with AsNoTracking."
+            : $"The run has not committed, because '{name}' has unsaved changes: {changes}. {Fix}";
+    }
+
+    // Keys and values can be personal data, so only names appear.
+    private static string Describe(EntityEntry entry)
+    {
+        var type = entry.Metadata.ShortName();
+        var modified = entry
+            .Properties.Where(one => one.IsModified)
+            .Select(one => one.Metadata.Name);
+        return entry.State switch
+        {
+            EntityState.Added => $"an added {type}",
+            EntityState.Deleted => $"a deleted {type}",
+            _ when modified.Any() => $"a modified {type} ({List(modified)})",
+            _ => $"a modified {type}",
+        };
+    }
+
+    private static string List(IEnumerable<string> names) =>
+        string.Join(", ", names.Distinct().Take(NamesShown));
 
     private static bool IsPending(EntityEntry entry) => entry.State != EntityState.Unchanged;
 
@@ -133,7 +152,6 @@ internal sealed class ContextChanges : IUnsavedChanges
         if (entry.State is EntityState.Unchanged or EntityState.Detached)
         {
             _attempted?.Remove(entry.Entity);
-            _undone?.Remove(entry.Entity);
             _changed.Remove(entry.Entity);
             return;
         }
@@ -150,13 +168,10 @@ internal sealed class ContextChanges : IUnsavedChanges
         }
     }
 
-    private void EndSave(HashSet<object>? pending, bool areWritten)
+    private void EndSave(HashSet<object>? pending)
     {
-        (_attempted, _areWritten, _unfinished) = (
-            pending,
-            areWritten,
-            Math.Max(0, _unfinished - 1)
-        );
+        _attempted = pending;
+        _unfinished = Math.Max(0, _unfinished - 1);
         _changed.Clear();
     }
 }

@@ -75,9 +75,9 @@ internal sealed class ContextJoiner<TContext>(ContextActivator<TContext> activat
 
             if (run is not null && ContextTransactions.Of(own) is { } transactions)
             {
-                // SeparateWrites refuses this save, so the run cannot commit without the changes.
+                // The run can neither save these changes nor commit without them.
                 var ofRun = RunDatabase.Of(run.Services);
-                ofRun?.SaveBeforeCommit(new ContextChanges(own, transactions, ofRun));
+                ofRun?.Watch(new ContextChanges(own, transactions, ofRun));
             }
 
             WorkflowContexts.Watch(own, scope);
@@ -163,7 +163,7 @@ internal sealed class ContextJoiner<TContext>(ContextActivator<TContext> activat
         }
 
         transactions.Join(database, Name);
-        database.SaveBeforeCommit(new ContextChanges(context, transactions, database));
+        database.Watch(new ContextChanges(context, transactions, database));
     }
 
     private void Connect(TContext context, FunctionDatabase database, NpgsqlConnection connection)

@@ -28,6 +28,9 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     // Number of saves whose interceptors are running. An interceptor can save again.
     private int _depth;
 
+    // The same for the interceptors that follow a save.
+    private int _savedDepth;
+
     // The context's own setting, while a save must have a transaction for the buffered work.
     private AutoTransactionBehavior? _replaced;
     private bool _isStored;
@@ -44,8 +47,11 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     // Whether a save runs without a transaction of the calling code.
     private bool _isSavingAlone;
 
-    /// <summary>Number of saves whose <c>SavedChanges</c> interceptors are running.</summary>
-    public int SavedDepth { get; set; }
+    public long InterceptionNumber { get; private set; }
+
+    public TransactionOwners Owners => field ??= new(this, connection);
+
+    public bool HasTransactionOfSave => _isSavingAlone && connection.CurrentTransaction is not null;
 
     /// <summary>The moment at which the code began its last transaction. 0 if it has begun none.</summary>
     public long BeganAt { get; private set; }
@@ -59,7 +65,7 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
 
     public bool HasTransaction => !_isSavingAlone && Transaction is not null;
 
-    public bool IsIntercepting => _depth + SavedDepth > 0;
+    public bool IsIntercepting => _depth + _savedDepth > 0;
 
     public string Name => connection.Context.GetType().Name;
 
@@ -155,19 +161,11 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
         }
     }
 
-    /// <summary>Lets all services of the calling code join the next transaction.</summary>
-    public void ExpectTransaction()
-    {
-        var next = _begun + 1;
-        HostTransactions.Enclose(
-            new(() => next == _begun && connection.CurrentTransaction is not null, () => this)
-        );
-    }
-
-    public void OnBeginning()
+    /// <param name="hasLevel">Whether the code has named an isolation level.</param>
+    public void OnBeginning(bool hasLevel)
     {
         DiscardFailed();
-        ExpectTransaction();
+        Owners.OnBeginning(hasLevel);
         BeganAt = HostTransactions.NextMoment();
         var (number, context) = (++_begun, HostContexts.SourceOf(connection.Context));
         HostTransactions.OnBeginning(
@@ -203,9 +201,18 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
         DiscardFailed();
         lock (_buffered)
         {
+            CountInterception();
             _depth++;
         }
     }
+
+    public void BeginSavedInterceptors()
+    {
+        CountInterception();
+        _savedDepth++;
+    }
+
+    public void EndSavedInterceptors() => _savedDepth--;
 
     public void EndInterceptors()
     {
@@ -278,6 +285,14 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     public void Rollback(Enlistment enlistment) => enlistment.Done();
 
     public void InDoubt(Enlistment enlistment) => enlistment.Done();
+
+    private void CountInterception()
+    {
+        if (!IsIntercepting)
+        {
+            InterceptionNumber++;
+        }
+    }
 
     private HashSet<object> FindPending() => ContextChanges.FindPending(connection.Context);
 

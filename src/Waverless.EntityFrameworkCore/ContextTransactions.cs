@@ -117,7 +117,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
     {
         if (Database is null)
         {
-            return ForNewTransaction().BeginTransaction(isolationLevel);
+            return ForNewTransaction(hasLevel: true).BeginTransaction(isolationLevel);
         }
 
         var savepoint = CreateSavepoint(Database.Begin(), isolationLevel);
@@ -131,7 +131,8 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         CancellationToken cancellationToken = default
     ) =>
         Database is null
-            ? ForNewTransaction().BeginTransactionAsync(isolationLevel, cancellationToken)
+            ? ForNewTransaction(hasLevel: true)
+                .BeginTransactionAsync(isolationLevel, cancellationToken)
             : BeginSavepointAsync(isolationLevel, cancellationToken);
 
     public void CommitTransaction()
@@ -190,17 +191,22 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
             ? ForNewTransaction().UseTransactionAsync(transaction, transactionId, cancellationToken)
             : Task.FromResult(Keep(transaction));
 
-    public void EnlistTransaction(Transaction? transaction) =>
+    public void EnlistTransaction(Transaction? transaction)
+    {
         Enlistment.EnlistTransaction(transaction);
+        Outbox.Owners.OnBeginning(isExpected: false);
+    }
 
     public void ResetState()
     {
+        _outbox?.Owners.Reset();
         _outbox = null;
         connection.ResetState();
     }
 
     public Task ResetStateAsync(CancellationToken cancellationToken = default)
     {
+        _outbox?.Owners.Reset();
         _outbox = null;
         return connection.ResetStateAsync(cancellationToken);
     }
@@ -220,9 +226,9 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
                 : null;
 
     // The callers must not be async methods, which would undo the change of the execution context.
-    private IRelationalConnection ForNewTransaction()
+    private IRelationalConnection ForNewTransaction(bool hasLevel = false)
     {
-        Outbox.OnBeginning();
+        Outbox.OnBeginning(hasLevel);
         return connection;
     }
 

@@ -5,6 +5,7 @@ using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Query;
 using Microsoft.EntityFrameworkCore.Storage;
 using Waverless.EntityFrameworkCore.Registration;
+using Waverless.EntityFrameworkCore.Sharing;
 
 namespace Waverless.EntityFrameworkCore;
 
@@ -52,8 +53,16 @@ internal sealed class FirstUseFacade(
             )
             : inner.DatabaseCreator;
 
-    public IExecutionStrategyFactory ExecutionStrategyFactory =>
-        inner.ExecutionStrategy as RetrySwitch ?? inner.ExecutionStrategyFactory;
+    public IExecutionStrategyFactory ExecutionStrategyFactory
+    {
+        get
+        {
+            var factory = inner.ExecutionStrategy as RetrySwitch ?? inner.ExecutionStrategyFactory;
+            return inner.TransactionManager is ContextTransactions { Database: null } own
+                ? new OwningStrategy(factory.Create(), own.Outbox.Owners)
+                : factory;
+        }
+    }
 
     public IExecutionStrategy ExecutionStrategy
     {
@@ -62,7 +71,7 @@ internal sealed class FirstUseFacade(
             // With an isolation level, EF Core begins the transaction in an async method of a strategy.
             if (inner.TransactionManager is ContextTransactions { Database: null } own)
             {
-                own.Outbox.ExpectTransaction();
+                own.Outbox.Owners.Expect();
             }
             else if (IsPlain)
             {

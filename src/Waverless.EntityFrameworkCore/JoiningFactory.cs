@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Waverless.EntityFrameworkCore.Registration;
 using Waverless.Runtime;
 
 namespace Waverless.EntityFrameworkCore;
@@ -49,7 +50,15 @@ internal sealed class SeparateFactory<TContext>(IDbContextFactory<TContext> inne
             );
         }
 
-        ContextTransactions.Of(context)?.SeparateLease = context.ContextId;
+        if (ContextTransactions.Of(context) is { } transactions)
+        {
+            transactions.SeparateLease = context.ContextId;
+        }
+        else
+        {
+            PlainSaves.AllowRepeats(context);
+        }
+
         return context;
     }
 }

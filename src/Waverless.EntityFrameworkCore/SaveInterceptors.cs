@@ -17,8 +17,9 @@ internal sealed class SaveInterceptors(ISaveChangesInterceptor inner, ContextOut
         InterceptionResult<int> result
     )
     {
-        (var outer, HostTransactions.OfSave) = (HostTransactions.OfSave, outbox);
+        var outer = HostTransactions.OfSave;
         outbox.BeginInterceptors();
+        HostTransactions.OfSave = outbox;
         try
         {
             return inner.SavingChanges(eventData, result);
@@ -36,8 +37,8 @@ internal sealed class SaveInterceptors(ISaveChangesInterceptor inner, ContextOut
         CancellationToken cancellationToken = default
     )
     {
-        HostTransactions.OfSave = outbox;
         outbox.BeginInterceptors();
+        HostTransactions.OfSave = outbox;
         try
         {
             return await inner
@@ -53,15 +54,16 @@ internal sealed class SaveInterceptors(ISaveChangesInterceptor inner, ContextOut
     public int SavedChanges(SaveChangesCompletedEventData eventData, int result)
     {
         ContextOutbox.Wait(outbox.OnSavedAsync());
-        (var outer, HostTransactions.OfSave) = (HostTransactions.OfSave, outbox);
-        outbox.SavedDepth++;
+        var outer = HostTransactions.OfSave;
+        outbox.BeginSavedInterceptors();
+        HostTransactions.OfSave = outbox;
         try
         {
             return inner.SavedChanges(eventData, result);
         }
         finally
         {
-            outbox.SavedDepth--;
+            outbox.EndSavedInterceptors();
             HostTransactions.OfSave = outer;
         }
     }
@@ -73,8 +75,8 @@ internal sealed class SaveInterceptors(ISaveChangesInterceptor inner, ContextOut
     )
     {
         await outbox.OnSavedAsync().ConfigureAwait(false);
+        outbox.BeginSavedInterceptors();
         HostTransactions.OfSave = outbox;
-        outbox.SavedDepth++;
         try
         {
             return await inner
@@ -83,7 +85,7 @@ internal sealed class SaveInterceptors(ISaveChangesInterceptor inner, ContextOut
         }
         finally
         {
-            outbox.SavedDepth--;
+            outbox.EndSavedInterceptors();
         }
     }
 

@@ -18,6 +18,12 @@ internal sealed class SeparateWrites : IDbCommandInterceptor
     public static FunctionContext? Run =>
         JoinedService.Current is { Host: InvocationHost { Run.IsAtomic: true } } run ? run : null;
 
+    /// <summary>Returns how a run gets a context that is in its transaction.</summary>
+    public static string AdviceFor(FunctionContext? run) =>
+        run is { Call.Function.Traits.IsHostCode: true }
+            ? UnitCaller.Advice
+            : "Inject the context, or create it in the function with the factory of AddWaverlessDbContext.";
+
     /// <summary>Throws unless the context may write.</summary>
     public static void Check(DbContext? context)
     {
@@ -38,12 +44,7 @@ internal sealed class SeparateWrites : IDbCommandInterceptor
         {
             throw new InvalidOperationException(
                 $"'{run.Address}' writes with a '{context.GetType().Name}' that is not in its transaction. "
-                    + (
-                        run.Call.Function.Traits.IsHostCode
-                            ? UnitCaller.Advice
-                            : "Inject the context, or create it in the function with the factory of "
-                                + "AddWaverlessDbContext."
-                    )
+                    + AdviceFor(run)
                     + " To commit separately, call OutsideTransaction() on a factory."
             );
         }

@@ -145,6 +145,7 @@ public sealed class DeliveryTests(Databases databases)
             {
                 db.Add(new Note("row"));
                 await shop.NoteAsync("job");
+                await db.SaveChangesAsync(Ct);
             },
             Ct
         );

@@ -43,7 +43,7 @@ public sealed class FunctionRowTests(Databases databases)
                     f => f.OnMessage().Sends("note").Retry(attempts: 1)
                 )
         );
-        string[] ways = ["save", "unsaved", "sql", "returning", "factory", "nested", "caught"];
+        string[] ways = ["save", "sql", "returning", "factory", "nested", "caught"];
 
         foreach (var how in ways)
         {
@@ -58,6 +58,11 @@ public sealed class FunctionRowTests(Databases databases)
         Assert.Contains(
             "rolled back",
             await shop.RunAsync("f", "rollback"),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "unsaved changes: an added Note",
+            await shop.RunAsync("f", "unsaved"),
             StringComparison.Ordinal
         );
         await shop.Database.ExpectAsync([.. ways, .. ways.Select(how => $"sent {how}")]);

@@ -151,7 +151,9 @@ public sealed class IndependentSendTests(Databases databases)
         );
 
     [Theory, InlineData("sqlite"), InlineData("postgres")]
-    public async Task A_task_that_an_interceptor_awaits_joins_the_save(string provider)
+    public async Task An_undeclared_send_during_the_interceptors_of_another_task_is_refused(
+        string provider
+    )
     {
         await using var shop = await StartAsync(provider);
         var db = shop.Db;
@@ -159,11 +161,11 @@ public sealed class IndependentSendTests(Databases databases)
         var saving = Task.Run(() => db.WriteAsync("row"), Ct);
         await _pause.Reached.Task.WaitAsync(Ct);
 
-        await shop.NoteAsync("joined");
+        await RefusesAsync(Declaration, () => shop.NoteAsync("refused"));
 
         _pause.Release.SetResult();
         await saving;
-        await shop.Database.ExpectAsync("row", "joined");
+        await shop.Database.ExpectAsync("row");
     }
 
     [Fact]

@@ -55,8 +55,8 @@ public sealed class LateWorkTests(Databases databases)
                     )
         );
         var flows = shop.Get<IWorkflows>();
-        string[] steps = ["step save", "step unsaved"];
-        string[] ways = ["save", "unsaved", "sql"];
+        string[] steps = ["step save"];
+        string[] ways = ["save", "sql"];
 
         foreach (var how in steps)
         {
@@ -89,10 +89,8 @@ public sealed class LateWorkTests(Databases databases)
                     .Notes.Where(note => note.Id < 0)
                     .ExecuteDeleteAsync(CancellationToken.None);
             }
-            else if (!how.EndsWith("unsaved", StringComparison.Ordinal))
-            {
-                await db.SaveChangesAsync(how == "token" ? ct : CancellationToken.None);
-            }
+
+            await db.SaveChangesAsync(how == "token" ? ct : CancellationToken.None);
         }
     }
 

@@ -40,7 +40,7 @@ builder.Services.AddWaverless(waverless =>
             "shop/ship",
             async (string id, ShopDb db, IWorkflows workflows) =>
             {
-                db.Add(new Note($"shipped {id}"));
+                await db.WriteAsync($"shipped {id}");
                 await workflows.StartAsync("shop/bill", id);
             },
             f => f.OnMessage().Sends("bill")

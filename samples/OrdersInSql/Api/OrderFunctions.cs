@@ -6,7 +6,7 @@ using Waverless.Functions;
 
 namespace OrdersInSql.Api;
 
-/// <summary>Each function is a transaction: its rows are saved and committed with its jobs.</summary>
+/// <summary>Each function is a transaction: its rows commit with its jobs.</summary>
 [Functions("shop", Json = typeof(ShopJson))]
 internal sealed class OrderFunctions(OrderService orders)
 {
@@ -20,7 +20,7 @@ internal sealed class OrderFunctions(OrderService orders)
 
     /// <summary>Commits once for each order.</summary>
     [QueueTrigger]
-    public void Mail(string order) => orders.Confirm(order);
+    public Task MailAsync(string order) => orders.ConfirmAsync(order);
 }
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]

@@ -14,7 +14,6 @@ public sealed class OrdersController(OrderService orders, ShopDb db) : Controlle
     {
         await using var transaction = await db.Database.BeginTransactionAsync();
         await orders.PlaceAsync(order);
-        await db.SaveChangesAsync();
         await transaction.CommitAsync();
         return order;
     }

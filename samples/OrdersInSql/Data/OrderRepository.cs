@@ -7,9 +7,17 @@ internal sealed class OrderRepository(ShopDb db) : IOrderRepository
 {
     public Task<bool> ExistsAsync(string id) => db.Orders.AnyAsync(order => order.Id == id);
 
-    public void Add(Order order) => db.Orders.Add(order);
+    public Task AddAsync(Order order)
+    {
+        db.Orders.Add(order);
+        return db.SaveChangesAsync();
+    }
 
-    public void Add(Mail mail) => db.Mails.Add(mail);
+    public Task AddAsync(Mail mail)
+    {
+        db.Mails.Add(mail);
+        return db.SaveChangesAsync();
+    }
 
     public Task TakeStockAsync(string item, int count) =>
         db

@@ -5,9 +5,9 @@ public interface IOrderRepository
 {
     Task<bool> ExistsAsync(string id);
 
-    void Add(Order order);
+    Task AddAsync(Order order);
 
-    void Add(Mail mail);
+    Task AddAsync(Mail mail);
 
     /// <summary>Reduces the stock of an item. Throws if too little is left.</summary>
     Task TakeStockAsync(string item, int count);

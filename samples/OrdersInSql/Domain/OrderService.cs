@@ -13,7 +13,7 @@ public sealed class OrderService(IOrderRepository orders, IJobs jobs)
             return;
         }
 
-        orders.Add(order);
+        await orders.AddAsync(order);
         await jobs.EnqueueTextAsync("shop/mail", order.Id);
 
         // If this throws, neither the order nor the job exists.
@@ -21,5 +21,5 @@ public sealed class OrderService(IOrderRepository orders, IJobs jobs)
     }
 
     /// <summary>Records the confirmation. A real shop would call its mail service here.</summary>
-    public void Confirm(string order) => orders.Add(new Mail(order));
+    public Task ConfirmAsync(string order) => orders.AddAsync(new Mail(order));
 }

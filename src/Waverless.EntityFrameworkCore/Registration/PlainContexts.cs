@@ -106,7 +106,7 @@ internal static class PlainContexts
                     ? null
                     : serviceProvider.GetService<HostTransactions>();
                 scope?.Enter();
-                optionsBuilder.AddInterceptors(new Reporter(scope));
+                optionsBuilder.AddInterceptors(PlainSaves.Instance, new Reporter(scope));
             }
         }
     }

@@ -14,9 +14,6 @@ namespace Waverless.Storage.Postgres.Sql;
 /// <summary>Tracks the unsaved changes and the rollbacks of a run's contexts, in any database.</summary>
 internal abstract class RunDatabase : ITransactionScope
 {
-    /// <summary>Most rounds of saves, whose interceptors can make further changes.</summary>
-    private const int SaveRoundsMax = 16;
-
     private const string PartialSave =
         "A save failed without a savepoint, so some of its rows may have been written. To continue after "
         + "such a failure, enable AutoSavepointsEnabled and disable MultipleActiveResultSets.";
@@ -44,6 +41,8 @@ internal abstract class RunDatabase : ITransactionScope
     public EventBatch? Batch => Context.Call.Batch;
 
     public bool NeedsSave => QueuedCount > 0 || NeedsCompletion;
+
+    public bool HasUnsavedChanges => FindUnsaved() is not [];
 
     /// <summary>Number of uncommitted writes, messages and queued statements of the run or step.</summary>
     public int WriteCount =>
@@ -133,7 +132,8 @@ internal abstract class RunDatabase : ITransactionScope
         }
     }
 
-    public void SaveBeforeCommit(IUnsavedChanges changes)
+    /// <summary>Keeps the run from committing while these changes are unsaved.</summary>
+    public void Watch(IUnsavedChanges changes)
     {
         lock (_lock)
         {
@@ -184,7 +184,6 @@ internal abstract class RunDatabase : ITransactionScope
             OnRollback($"Keys or messages were written after the savepoint '{name}'.");
         }
 
-        _unsaved?.ForEach(changes => changes.OnUndone());
         return OnSavepoint(name);
     }
 
@@ -214,10 +213,10 @@ internal abstract class RunDatabase : ITransactionScope
     }
 
     public virtual ValueTask SaveAsync(bool isError, CancellationToken ct) =>
-        NeedsCompletion ? SaveContextsAsync(isError, ct) : default;
+        NeedsCompletion ? CheckContextsAsync(isError, ct) : default;
 
-    /// <summary>Saves the contexts, or fails the transaction after a rollback.</summary>
-    private async ValueTask SaveContextsAsync(bool isError, CancellationToken ct)
+    /// <summary>Throws for unsaved changes, or fails the transaction after a rollback.</summary>
+    private async ValueTask CheckContextsAsync(bool isError, CancellationToken ct)
     {
         if (Savepoints.HasPartialSave)
         {
@@ -230,23 +229,10 @@ internal abstract class RunDatabase : ITransactionScope
             OnRollback("It ended with an error status and unsaved changes.");
         }
 
-        for (
-            var round = 0;
-            !isError && _rollback is null && FindUnsaved() is [_, ..] unsaved;
-            round++
-        )
+        // The search also finds a save that has not ended, which counts as a rollback.
+        if (!isError && FindUnsaved() is [var unsaved, ..] && _rollback is null)
         {
-            if (round == SaveRoundsMax)
-            {
-                throw new InvalidOperationException(
-                    $"A DbContext still has changes after {SaveRoundsMax} saves. Check its interceptors."
-                );
-            }
-
-            foreach (var changes in unsaved)
-            {
-                await changes.SaveAsync(ct);
-            }
+            throw new InvalidOperationException(unsaved.Describe());
         }
 
         if (_rollback is { } reason)

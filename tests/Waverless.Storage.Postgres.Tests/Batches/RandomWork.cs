@@ -68,6 +68,7 @@ internal sealed record RandomWork(string Run, int Number, Act[] Acts, DateTimeOf
                     break;
                 case Act.Add:
                     db.Value.Add(new BatchNote { Run = Run, Value = await Notes().CountAsync() });
+                    await db.Value.SaveChangesAsync();
                     break;
                 case Act.UpdateAndRead:
                     await Notes()

@@ -31,7 +31,7 @@ public sealed class CompletedContextTests : IDisposable
     public void Dispose() => _shop.Dispose();
 
     [Theory]
-    [InlineData("unsaved", null)]
+    [InlineData("unsaved", "unsaved changes: an added Order")]
     [InlineData("before", null)]
     [InlineData("after", null)]
     [InlineData("not accepted", null)]
@@ -45,7 +45,7 @@ public sealed class CompletedContextTests : IDisposable
     [InlineData("undone outer mail", "after the savepoint 'first'")]
     [InlineData("undone twice", "after the savepoint 'first'")]
     [InlineData("undone after release", "after the savepoint 'first'")]
-    [InlineData("undone row", "from before RollbackToSavepoint")]
+    [InlineData("undone row", "unsaved changes: an added Order")]
     [InlineData("undone and cleared", null)]
     [InlineData("outer commit", "Do not commit or roll back")]
     [InlineData("caught with mail", "A save failed")]
@@ -165,17 +165,18 @@ public sealed class CompletedContextTests : IDisposable
 
     [Fact]
     [ExpectsLog(LogId.BatchFailed)]
-    public async Task A_batch_saves_the_changes_of_middleware_but_not_those_of_a_failed_event()
+    public async Task A_save_after_the_loop_of_a_batch_omits_the_changes_of_a_failed_event()
     {
         await using var host = await _shop.StartAsync(w =>
             w.UseFunctionMiddleware(
                     async (context, next) =>
                     {
                         var result = await next(context);
-                        var orders = context.Services.GetRequiredService<ShopDb>().Orders;
-                        orders.AddRange([
-                            .. orders.Local.Select(one => new Order(one.Id + 10, "audit")),
+                        var db = context.Services.GetRequiredService<ShopDb>();
+                        db.Orders.AddRange([
+                            .. db.Orders.Local.Select(one => new Order(one.Id + 10, "audit")),
                         ]);
+                        await db.SaveChangesAsync();
                         return result;
                     }
                 )
@@ -225,8 +226,10 @@ public sealed class CompletedContextTests : IDisposable
                                 "seen",
                                 await store.GetTextAsync("seen") + "step"
                             );
-                            flow.Services.GetRequiredService<ShopDb>()
-                                .Add(new Order(++runs, "after"));
+                            await flow
+                                .Services.GetRequiredService<ShopDb>()
+                                .Add(new Order(++runs, "after"))
+                                .Context.SaveChangesAsync();
                             if (runs == 1)
                             {
                                 await store.OutsideTransaction().SetTextAsync("seen", "host ");
@@ -376,6 +379,9 @@ public sealed class CompletedContextTests : IDisposable
 
         switch (how)
         {
+            case "before" or "after":
+                await db.SaveChangesAsync();
+                break;
             case "nested" or "nested failure":
                 db.ChangeTracker.Clear();
                 await using (var nested = services.CreateAsyncScope())

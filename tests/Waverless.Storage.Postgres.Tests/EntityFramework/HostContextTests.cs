@@ -100,12 +100,12 @@ public sealed class HostContextTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_singleton_joins_a_transaction_that_another_method_has_begun()
+    public async Task A_singleton_does_not_join_a_transaction_that_another_task_has_begun()
     {
         var db = Get<ShopDb>();
         await using (await Task.Run(() => db.Database.BeginTransactionAsync()))
         {
-            await MailAsync(Singleton, "undone");
+            await ThrowsAsync("another task has begun", () => MailAsync(Singleton, "refused"));
         }
 
         await MailAsync(Singleton, "later");
@@ -121,7 +121,8 @@ public sealed class HostContextTests : IAsyncLifetime
         async Task PlaceAsync(int id)
         {
             await using var db = await Get<IDbContextFactory<ShopDb>>().CreateDbContextAsync();
-            await using var own = await Task.Run(() => db.Database.BeginTransactionAsync());
+            await Task.Yield();
+            await using var own = await db.Database.BeginTransactionAsync();
             await MailAsync(Singleton, $"{id}");
             await db.Add(new Order(id, "tea")).Context.SaveChangesAsync();
             await (id % 2 == 0 ? own.CommitAsync() : own.RollbackAsync());

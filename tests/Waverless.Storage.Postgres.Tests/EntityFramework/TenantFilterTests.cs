@@ -20,6 +20,7 @@ public sealed class TenantFilterTests
                     {
                         Assert.Empty(await db.Set<Row>().ToListAsync());
                         db.Add(new Row { Id = id.Length });
+                        await db.SaveChangesAsync();
                     },
                     f => f.OnMessage()
                 )

@@ -44,7 +44,7 @@ public sealed class OutboxGuide
             );
             waverless.AddFunction(
                 "shop/order",
-                (Order order, ShopDb db) => db.Add(order).Entity.Id
+                (Order order, ShopDb db) => db.Add(order).Context.SaveChangesAsync()
             );
         });
         await using var scope = host.Services.CreateAsyncScope();

@@ -35,9 +35,10 @@ internal sealed class MariaDbTakeoverRow : IRow
                     .Use(waverless, database)
                     .AddFunction(
                         "work/sign",
-                        (WorkDb db) =>
+                        async (WorkDb db) =>
                         {
                             db.Add(new Note($"{Environment.ProcessId}"));
+                            await db.SaveChangesAsync();
                         },
                         f => f.OnMessage()
                     )

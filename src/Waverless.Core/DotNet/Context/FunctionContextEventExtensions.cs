@@ -56,11 +56,12 @@ public static class FunctionContextEventExtensions
             {
                 await handler(item);
 
-                // The queries of the next event must see the changes of this event.
+                // The next event must see the queued statements of this event, and must not save its changes.
                 if (
                     batch is { Only: null, HasFailed: false, Events.Count: > 1 }
                     && !context.Gate.IsClosed
                     && context.Resources.NeedsSave
+                    && !(context.Resources.HasUnsavedChanges && batch.TrySplit())
                 )
                 {
                     await context.Resources.SaveAsync();

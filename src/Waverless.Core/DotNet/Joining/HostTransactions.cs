@@ -21,8 +21,17 @@ internal sealed class HostTransactions
     /// <summary>The context whose save interceptor is the calling code.</summary>
     public static IHostContext? OfSave
     {
-        get => Current?.Saving;
-        set => Entered.Value = Alive() with { Saving = value };
+        get =>
+            Current is { Saving: { } context } calling
+            && calling.Interception == context.InterceptionNumber
+                ? context
+                : null;
+        set =>
+            Entered.Value = Alive() with
+            {
+                Saving = value,
+                Interception = value?.InterceptionNumber ?? 0,
+            };
     }
 
     private static HostTransactions? OfRequest =>
@@ -124,7 +133,7 @@ internal sealed class HostTransactions
     public static IHostContext[] ContextsOf(HostTransactions? scope)
     {
         var calling = Current;
-        if (calling?.Saving is { IsIntercepting: true } saving)
+        if (OfSave is { IsIntercepting: true } saving)
         {
             return [saving];
         }
@@ -154,6 +163,23 @@ internal sealed class HostTransactions
 
         return open;
     }
+
+    /// <summary>Returns whether the calling code runs inside a context's open transaction or save.</summary>
+    /// <remarks>
+    /// The caller of an async method has the same execution context as the tasks that the caller has started
+    /// earlier. A transaction therefore cannot belong to the callers of the method that has begun it.
+    /// </remarks>
+    public static bool IsInside(IHostContext open) =>
+        open.HasTransactionOfSave
+        || (OfSave == open && open.IsIntercepting)
+        || (
+            open.Identity is System.Transactions.Transaction ambient
+            && ambient == System.Transactions.Transaction.Current
+        )
+        || Array.Exists(
+            Current?.Enclosing ?? [],
+            one => one.HasBegun && one.IsAlive() && Equals(Find(one)?.Identity, open.Identity)
+        );
 
     /// <summary>Returns every context of a scope, of the request and of the calling code.</summary>
     public static Source[] AllOf(HostTransactions? scope) =>
@@ -215,6 +241,7 @@ internal sealed class HostTransactions
             Alive(Current?.Created),
             Alive(Current?.Enclosing),
             OfSave,
+            Current?.Interception ?? 0,
             Current?.Scope,
             [.. (Current?.Foreign ?? []).Where(one => one.IsAlive())]
         );
@@ -222,7 +249,11 @@ internal sealed class HostTransactions
     /// <summary>A context that may not have configured itself yet.</summary>
     /// <param name="IsAlive">Returns whether the context still counts, without configuring it.</param>
     /// <param name="Find">Returns null if the context has no relational provider.</param>
-    internal sealed record Source(Func<bool> IsAlive, Func<IHostContext?> Find);
+    internal sealed record Source(Func<bool> IsAlive, Func<IHostContext?> Find)
+    {
+        /// <summary>Whether the code that has this source has begun the context's transaction.</summary>
+        public bool HasBegun { get; init; }
+    }
 
     /// <summary>A save or transaction of a context that is not registered for Waverless.</summary>
     internal sealed record Foreign(string Name, Func<bool> IsOpen);
@@ -245,6 +276,7 @@ internal sealed class HostTransactions
         Source[] Created,
         Source[] Enclosing,
         IHostContext? Saving,
+        long Interception,
         HostTransactions? Scope,
         ForeignContext[] Foreign
     );

@@ -58,8 +58,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
             ? running
             : null;
 
-    private IHostTransaction? HostTransaction =>
-        _isExplicit || outbox is null ? _chosen : HostTransactions.FindOpen(_ofScope);
+    private bool FindsTransactions => !_isExplicit && outbox is not null;
 
     // The service can outlive its scope, which then resolves nothing.
     public override WorkSender In(IServiceProvider? scope)
@@ -151,7 +150,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
     protected bool Joins(out FunctionContext? run, bool isSend = true)
     {
         run = Join(Caller);
-        if (run is not null || HostTransaction is not null)
+        if (run is not null || FindForChange() is not null)
         {
             return true;
         }
@@ -187,7 +186,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
     protected async ValueTask<List<OutboxEntry>> ReadOutboxAsync(string subject) =>
         outbox is not null
         && (HostTransactions.OfSave is not null || outbox.IsSending(subject))
-        && HostTransaction is { } open
+        && FindForRead() is { } open
             ? await open.ReadAsync(outbox, subject)
             : [];
 
@@ -232,7 +231,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
             throw new KvWriteException(refused);
         }
 
-        var open = HostTransaction ?? throw Ended();
+        var open = FindForChange() ?? throw Ended();
         var contexts = Array.FindAll(
             HostTransactions.ContextsOf(_ofScope),
             one => one.Identity?.Equals(open.Identity) == true
@@ -241,6 +240,37 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
 
         // A refused send must not affect the commit.
         Array.ForEach(contexts, one => one.RequireSave());
+    }
+
+    /// <exception cref="InvalidOperationException">Other code has begun the open transaction.</exception>
+    private IHostTransaction? FindForChange()
+    {
+        if (!FindsTransactions)
+        {
+            return _chosen;
+        }
+
+        var open = HostTransactions.FindOpen(_ofScope);
+        return open is null || HostTransactions.IsInside(open)
+            ? open
+            : throw new InvalidOperationException(
+                $"'{open.Name}' has a transaction or save that another task has begun, or an async method "
+                    + "that has returned. To join it, begin it in the calling method, in one of its callers "
+                    + "or in a helper without 'async', or name it with InTransaction(transaction). "
+                    + Advice
+            );
+    }
+
+    private IHostTransaction? FindForRead()
+    {
+        if (!FindsTransactions)
+        {
+            return _chosen;
+        }
+
+        return HostTransactions.FindOpen(_ofScope) is { } open && HostTransactions.IsInside(open)
+            ? open
+            : null;
     }
 
     /// <summary>Returns the run that receives a change, or null.</summary>

@@ -294,7 +294,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         }
     }
 
-    // Interceptors of the save are code of the function: they have its deadline and can use its context.
+    // The queued statements belong to the function, and have its deadline.
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private static async ValueTask<InvocationResult> SaveAfterAsync(
         ValueTask<InvocationResult> running,

@@ -18,7 +18,11 @@ internal interface ITransactionScope : IAsyncDisposable
     /// <summary>Whether <see cref="SaveAsync"/> can have work to do.</summary>
     bool NeedsSave { get; }
 
-    /// <summary>Writes unsaved changes, or fails the transaction if the code has rolled back.</summary>
+    /// <summary>Whether a context has changes that the code has not tried to save.</summary>
+    bool HasUnsavedChanges { get; }
+
+    /// <summary>Writes queued statements, or fails the transaction if the code has rolled back.</summary>
+    /// <exception cref="InvalidOperationException">The run would commit with unsaved changes.</exception>
     ValueTask SaveAsync(bool isError, CancellationToken ct);
 
     /// <summary>Makes a rollback of the caller's ambient transaction count as that of the run.</summary>

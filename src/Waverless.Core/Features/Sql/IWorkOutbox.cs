@@ -83,6 +83,12 @@ internal interface IHostContext : IHostTransaction
     /// <summary>Whether the interceptors of a save are running.</summary>
     bool IsIntercepting { get; }
 
+    /// <summary>Distinguishes the present run of save interceptors from earlier ones.</summary>
+    long InterceptionNumber { get; }
+
+    /// <summary>Whether a save has begun the open transaction, and so refuses other tasks itself.</summary>
+    bool HasTransactionOfSave { get; }
+
     /// <summary>Whether the context tracks changes that no save has written.</summary>
     bool HasUnsavedChanges { get; }
 

@@ -222,6 +222,9 @@ internal struct InvocationResources(
     /// <inheritdoc cref="ITransactionScope.NeedsSave"/>
     public bool NeedsSave => Transactions is { NeedsSave: true };
 
+    /// <inheritdoc cref="ITransactionScope.HasUnsavedChanges"/>
+    public bool HasUnsavedChanges => Transactions is { HasUnsavedChanges: true };
+
     /// <inheritdoc cref="ITransactionScope.SaveAsync"/>
     public ValueTask SaveAsync(bool isError = false) =>
         NeedsSave ? Transactions!.SaveAsync(isError, SaveToken) : default;
