@@ -89,7 +89,7 @@ internal sealed class OrderFunctions(PriceList prices, MailFolder mails)
     public static async Task ReportAsync(FunctionContext context)
     {
         var report = new Report(0, 0);
-        var range = KvRange.Prefix("payment_");
+        var range = KvRange.Prefix("payment_", limit: 1000);
         while (true)
         {
             var page = await context.ScanAsync(range);

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
+using Waverless.Events;
 using Waverless.Exports;
 using Waverless.Flow;
 using Waverless.Hosting;
@@ -183,10 +184,13 @@ public static class WaverlessServiceCollectionExtensions
             provider
                 .GetRequiredService<NodeSource>()
                 .Select(
-                    node =>
-                        provider.GetService<TenantSettings>() is { } tenants
+                    IDeadLetters (node) =>
+                    {
+                        var visible = provider.GetService<TenantSettings>() is { } tenants
                             ? new TenantDeadLetters(node, tenants)
-                            : node.DeadLetters,
+                            : node.DeadLetters;
+                        return new DeferredDeadLetters(() => visible);
+                    },
                     inner => new DeferredDeadLetters(inner)
                 )
         );

@@ -68,7 +68,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     /// <summary>Events that have failed and will not be retried.</summary>
     public IDeadLetters DeadLetters =>
         AmbientTenant.Current.Key is null
-            ? _node.DeadLetters
+            ? new DeferredDeadLetters(() => _node.DeadLetters)
             : Services.GetRequiredService<IDeadLetters>();
 
     /// <summary>Deploys, lists, rolls back and removes apps.</summary>

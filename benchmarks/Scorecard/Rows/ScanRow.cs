@@ -27,7 +27,7 @@ internal sealed class ScanRow : IRow
         async Task<double> Product()
         {
             var began = Stopwatch.GetTimestamp();
-            var range = KvRange.Prefix(new KvKey("scan_"u8.ToArray()));
+            var range = KvRange.Prefix(new KvKey("scan_"u8.ToArray()), limit: 1000);
             var (count, bytes) = (0L, 0L);
             while (true)
             {

@@ -320,7 +320,7 @@ internal sealed class CatalogStore(IKvStore store)
         [EnumeratorCancellation] CancellationToken ct
     )
     {
-        var range = KvRange.Prefix(prefix);
+        var range = KvRange.Prefix(prefix).InPages();
         while (true)
         {
             var page = await store.ScanAsync(range, 0, ct);

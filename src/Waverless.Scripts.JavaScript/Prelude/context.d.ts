@@ -56,7 +56,7 @@ interface ScriptStore {
   set(key: string, value: unknown, options?: { ttl?: number }): Promise<void>;
   setBytes(key: string, value: Uint8Array, options?: { ttl?: number }): Promise<void>;
   delete(key: string): Promise<void>;
-  /** Returns a page of keys in order. If the page has a cursor, pass the cursor to get the next page. */
+  /** Returns all keys in order, or with `limit` a page, whose cursor leads to the next page. */
   list<T = any>(
     prefixOrOptions?: string | { prefix?: string; limit?: number; reverse?: boolean; cursor?: string },
   ): Promise<{ entries: { readonly key: string; readonly value: T }[]; cursor?: string }>;

@@ -72,7 +72,14 @@ internal static class StoreOperations
     public static async Task<ScriptReply> ListAsync(OperationContext context, Operation operation)
     {
         var range = RangeOf(operation);
-        var page = await ScanAsync(context, range);
+        var page = range.HasLimit
+            ? await ScanAsync(context, range)
+            : await WholeScan.ReadAsync(
+                range,
+                (context, operation),
+                ScanAndHoldAsync,
+                PlatformException.TooLarge
+            );
         var (entries, next) = (new List<(string Key, long Length)>(), page.Next);
         await using var values = new ReplyBuffer(context, operation);
         foreach (var entry in page.Entries.Where(entry => !IsReserved(entry.Key)))
@@ -86,7 +93,11 @@ internal static class StoreOperations
                         : context.App.MarkEntity(context.Call, entry.Key, entry.Value).Span
                 );
             }
-            else if (entries.Count > 0 && start + blob.Length > BlobStore.ChunkBytes)
+            else if (
+                range.HasLimit
+                && entries.Count > 0
+                && start + blob.Length > BlobStore.ChunkBytes
+            )
             {
                 next = entry.Key;
                 break;
@@ -162,6 +173,22 @@ internal static class StoreOperations
             : throw PlatformException.BadCursor(
                 "'cursor' must be the cursor of the previous page."
             );
+    }
+
+    /// <summary>Reads a page, which counts as memory of the call until the operation ends.</summary>
+    private static async ValueTask<KvPage> ScanAndHoldAsync(
+        (OperationContext Context, Operation Operation) list,
+        KvRange range
+    )
+    {
+        list.Context.ThrowIfInterrupted();
+        var page = await ScanAsync(list.Context, range);
+        if (page.Next is not null)
+        {
+            list.Context.Hold(list.Operation, WholeScan.SizeOf(page));
+        }
+
+        return page;
     }
 
     private static async ValueTask<KvPage> ScanAsync(OperationContext context, KvRange range)

@@ -86,6 +86,7 @@ internal static class StreamImports
         var resource = call.Handles.Remove<object>(call.I32(), "batch, lock, blob or request");
         (resource as GuestLock)?.Release(call.Guest);
         (resource as GuestBatch)?.Discard();
+        (resource as GuestBlobWriter)?.Discard();
         (resource as IDisposable)?.Dispose();
         return 0;
     }

@@ -159,6 +159,8 @@ internal sealed class GuestBlobWriter(GuestContext guest, KvBlobWriter writer)
         batch.SetBlob(GuestBlobs.Wait(guest, writer.CompleteAsync(guest.Cancellation)), lifetime);
     }
 
+    internal void Discard() => writer.Discard();
+
     private void Take()
     {
         if (!_isUsable)

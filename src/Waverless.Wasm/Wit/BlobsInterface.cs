@@ -24,7 +24,7 @@ internal static class BlobsInterface
                 "(offset: u64, count: u32) -> result<list<u8>, failure>",
                 Fallible.Method<GuestBlobReader>((_, reader, arguments) => Read(reader, arguments))
             );
-        wit.Resource<GuestBlobWriter>("writer")
+        wit.Resource<GuestBlobWriter>("writer", (_, writer) => writer.Discard())
             .Method(
                 "write",
                 "(bytes: list<u8>) -> result<_, failure>",

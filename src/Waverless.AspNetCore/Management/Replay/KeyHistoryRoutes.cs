@@ -233,7 +233,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
                 : edit.SetAsync(
                     before.Value,
                     lifetime,
-                    batch => EntityWrite.Set(batch, place.Key, before.Value, lifetime)
+                    batch => new EntityExpiry(lifetime).Set(batch, place.Key, before.Value)
                 )
         );
         await (

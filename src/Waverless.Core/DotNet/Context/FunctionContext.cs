@@ -216,7 +216,9 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
     internal Func<InvocationResult, Task<InvocationResult>>? AddBody { get; set; }
 
     /// <summary>The entity whose key started the invocation. Null unless a parameter takes it.</summary>
-    internal object? TriggerEntity { get; set; }
+    internal object? TriggerEntity => TriggerValue?.Entity;
+
+    internal TriggerValue? TriggerValue { get; set; }
 
     /// <summary>
     /// Query string of the HTTP request. Null if the query string is the payload, or if there is
@@ -294,20 +296,28 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
     }
 
     /// <summary>
-    /// Reads a page of keys and values. Keys that the function may not read are skipped.
+    /// Reads all keys and values of a range, or one page if the range has a limit. Skips the keys that only
+    /// other functions have declared.
     /// </summary>
     /// <param name="range">
     /// Range to read. It must be within the literal prefix of a declared pattern.
     /// </param>
     /// <exception cref="InvocationRefusedException">
-    /// The range is not declared, or the store failed.
+    /// The range is not declared, it contains a key that matches no pattern of the app, or the store failed.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">
+    /// The range has no limit, and more than 100,000 keys or 64 MiB.
     /// </exception>
     public async ValueTask<KvPage> ScanAsync(KvRange range)
     {
         await _gate.WaitAsync(Address);
         try
         {
-            return await Host.ScanAsync(range, _resources.WaitToken);
+            return await WholeScan.ReadAsync(
+                range,
+                this,
+                static (context, page) => context.Host.ScanAsync(page, context._resources.WaitToken)
+            );
         }
         finally
         {
@@ -341,8 +351,8 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
 
     /// <summary>
     /// Opens a writer for a new blob. The blob's parts are stored immediately but are not visible.
-    /// A batch with <see cref="KvBatch.SetBlob(KvBlob)"/> makes the blob the value of the key. A
-    /// blob that is not committed is deleted when the invocation ends.
+    /// A batch with <see cref="KvBatch.SetBlob(KvBlob)"/> makes the blob the value of the key. The
+    /// run fails if it neither sets nor discards a blob that it has written.
     /// </summary>
     /// <param name="key">Key declared with <c>Writes</c>.</param>
     /// <exception cref="InvocationRefusedException">
@@ -386,7 +396,7 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
         try
         {
             _resources.ObserveAmbient();
-            return await Host.CommitAsync(batch.MarkFor(Call.App), _resources.WaitToken);
+            return await this.CommitOnHostAsync(batch.MarkFor(Call.App));
         }
         finally
         {

@@ -24,7 +24,9 @@ public static class FunctionContextKvExtensions
         // Without a capacity, the writer would allocate at least 256 bytes.
         var into = new ArrayBufferWriter<byte>(16);
         var read = await context.GetAsync(key, into);
-        return read.Found ? new KvEntry(key, into.WrittenMemory, read.Number) : null;
+        return read.Found
+            ? new KvEntry(key, into.WrittenMemory, read.Number, read.DeadlineMs)
+            : null;
     }
 
     /// <summary>
@@ -133,7 +135,7 @@ public static class FunctionContextKvExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        var range = KvRange.Prefix(prefix);
+        var range = KvRange.Prefix(prefix).InPages();
         while (true)
         {
             var page = await context.ScanAsync(range);

@@ -92,7 +92,7 @@ public static class FunctionContextEntityExtensions
     /// <param name="change">Takes the current entity and returns the updated entity.</param>
     /// <param name="lifetime">
     /// Time after which the entity expires, measured in store time from the commit. At least 1 ms.
-    /// Null if it does not expire.
+    /// Null keeps the expiry that the entity has, and <see cref="Timeout.InfiniteTimeSpan"/> removes it.
     /// </param>
     /// <exception cref="InvalidOperationException">The update changes the key.</exception>
     /// <exception cref="InvocationRefusedException">

@@ -15,6 +15,9 @@ namespace Waverless.Entities;
 /// <summary>Access to entities from a function.</summary>
 internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySource
 {
+    /// <summary>False if the scans of its partitions serve code that reads plain keys.</summary>
+    public bool IsOfEntities { get; init; } = true;
+
     public string? PartitionKey => context.Call.PartitionKey;
 
     public TenantView? Tenant => (TenantView?)(context.Host as INodeHost)?.KeyView;
@@ -68,6 +71,11 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
 
     public ValueTask<KvEntry?> GetAsync(KvKey key) => context.GetAsync(key);
 
+    public ValueTask<bool> HasUnseenValueAsync(KvKey key) =>
+        context.TriggerValue is { IsCaptured: true } value
+            ? value.HasUnseenValueAsync(context, key)
+            : new(false);
+
     public ValueTask<AppLayouts> GetLayoutsAsync()
     {
         context.Gate.Begin(context.Address);
@@ -91,7 +99,8 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
             layout,
             number,
             Tenant is not { Caller.IsAcross: false }
-                && (isDetached || number != context.Call.Home.Number)
+                && (isDetached || number != context.Call.Home.Number),
+            IsOfEntities
         );
 
     private string? FindTriggerKeyName() =>
@@ -105,7 +114,8 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
         FunctionContext context,
         KeyPartitioner layout,
         int number,
-        bool isDetached
+        bool isDetached,
+        bool isOfEntities
     ) : IEntityStore
     {
         public (KeyPartitioner Layout, int Number) Place => (layout, number);
@@ -135,7 +145,7 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
             && !context.Call.Function.WrittenPatterns.Any(pattern.Intersects);
 
         public ValueTask<KvPage> ScanAsync(KvRange range) =>
-            context.Host is not INodeHost ? context.ScanAsync(range)
+            context.Host is not INodeHost ? context.ScanAsync(range.InPages())
             : layout.Count == 1 ? ScanStoredAsync(range)
             : new OwnedScan(layout, number, ScanStoredAsync).ReadAsync(range);
 
@@ -164,7 +174,15 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
 
         private ValueTask<KvPage> ScanStoredAsync(KvRange range) =>
             ReadAsync(ct =>
-                ((INodeHost)context.Host).ScanAsync(layout.IdOf(number), range, isDetached, ct)
+                ((INodeHost)context.Host).ScanAsync(
+                    layout.IdOf(number),
+                    range with
+                    {
+                        IsOfEntities = isOfEntities,
+                    },
+                    isDetached,
+                    ct
+                )
             );
 
         /// <summary>Starts reads one after the other. Reads outside the transaction can overlap.</summary>

@@ -79,13 +79,15 @@ internal sealed record TriggerEntity(
     }
 
     /// <summary>
-    /// Returns a handler that reads the entity first. If a required entity no longer exists, the event
-    /// completes without a call.
+    /// Returns a handler that reads the entity first. If the event has no value and a required entity no
+    /// longer exists, the event completes without a call.
     /// </summary>
     public FunctionHandler Wrap(FunctionHandler handler) =>
         async context =>
         {
-            context.TriggerEntity = await ReadAsync(context);
+            context.TriggerValue = await ReadAsync(context) is { } read
+                ? ValueOf(context, read)
+                : null;
             if (context.TriggerEntity is { } entity)
             {
                 context.ProtectInput(entity, Contract());
@@ -95,6 +97,19 @@ internal sealed record TriggerEntity(
                 ? InvocationResult.Completed()
                 : await handler(context);
         };
+
+    private static TriggerValue ValueOf(FunctionContext context, object entity)
+    {
+        var captured = context.Events is [var only] ? only.Value : null;
+        return new(
+            entity,
+            context.GetKey(),
+            context.Trigger == TriggerKind.KeySet ? captured : null
+        )
+        {
+            IsCaptured = captured is not null,
+        };
+    }
 
     private async ValueTask<object?> ReadAsync(FunctionContext context)
     {
@@ -117,13 +132,10 @@ internal sealed record TriggerEntity(
         }
 
         // The current entity would be a new one with the key of the deleted one.
-        var needsDeleted =
-            context is
-            {
-                Trigger: TriggerKind.KeyDelete or TriggerKind.KeyExpired,
-                Call.Function.ValueAtEvent: true
-            };
-        return !needsDeleted && await context.GetAsync(key) is { } entry
+        var isDeletion = context.Trigger is TriggerKind.KeyDelete or TriggerKind.KeyExpired;
+
+        // The event of a write lacks its value after an erasure, or if an earlier release has stored it.
+        return !isDeletion && await context.GetAsync(key) is { } entry
             ? Decode(entry with { Key = own })
             : null;
     }

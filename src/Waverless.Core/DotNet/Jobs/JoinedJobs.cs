@@ -115,10 +115,19 @@ internal sealed class JoinedJobs(Func<NodeJobs> jobs, INodeSource node, IWorkOut
     )
     {
         CallerContext.Leave();
+        if (query?.NamedLimit is null)
+        {
+            var paged = (query ?? new()) with { Limit = JobQuery.PageMax };
+            return await JobPage.ReadAllAsync(
+                paged.After,
+                after => ListAsync(paged with { After = after }, ct)
+            );
+        }
+
         if (Tenant is { } caller)
         {
             caller.Demand(nameof(IJobs));
-            query = (query ?? new()) with { Filter = job => job.Tenant == caller.Key };
+            query = query with { Filter = job => job.Tenant == caller.Key };
         }
 
         var page = await jobs().ListAsync(query, ct);

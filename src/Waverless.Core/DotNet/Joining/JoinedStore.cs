@@ -71,7 +71,11 @@ internal sealed class JoinedStore(Func<AppKvStore> store, INodeSource node, IWor
         CancellationToken ct = default
     ) =>
         Own is { } run
-            ? ScanAsync(run, range, store().Layouts.SelectedBy(partition))
+            ? WholeScan.ReadAsync(
+                range,
+                (Store: this, run, Partition: store().Layouts.SelectedBy(partition)),
+                static (scan, page) => scan.Store.ScanAsync(scan.run, page, scan.Partition)
+            )
             : Visible.ScanAsync(range, partition, ct);
 
     public ValueTask<KvScanPage> ScanAsync(KvScan scan, CancellationToken ct = default) =>
@@ -191,7 +195,9 @@ internal sealed class JoinedStore(Func<AppKvStore> store, INodeSource node, IWor
 
         var layout = Layouts.Stored;
         ValueTask<KvPage> ScanOneAsync(int number, KvRange part) =>
-            new FunctionEntityStore(run).Open(layout, number).ScanAsync(part);
+            new FunctionEntityStore(run) { IsOfEntities = range.IsOfEntities }
+                .Open(layout, number)
+                .ScanAsync(part);
         return store()
             .MarkBlobs(
                 partition is null && Layouts.IsSpread

@@ -114,7 +114,7 @@ public static class EntityStoreExtensions
     /// </param>
     /// <param name="lifetime">
     /// Time after which the entity expires, measured in store time from the commit. At least 1 ms.
-    /// Null if it does not expire.
+    /// Null keeps the expiry that the entity has, and <see cref="Timeout.InfiniteTimeSpan"/> removes it.
     /// </param>
     /// <param name="ct">Cancels the operation before the commit.</param>
     /// <exception cref="InvalidOperationException">The updated entity has a different key.</exception>

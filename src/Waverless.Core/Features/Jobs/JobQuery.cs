@@ -1,3 +1,5 @@
+using Waverless.Kv;
+
 namespace Waverless.Jobs;
 
 /// <summary>Selects jobs. A property that is null does not limit the selection.</summary>
@@ -20,8 +22,19 @@ public sealed record JobQuery
     /// </summary>
     public string? After { get; init; }
 
-    /// <summary>Maximum number of jobs, from 1 to 1,000. Default: 100.</summary>
-    public int Limit { get; init; } = 100;
+    /// <summary>Maximum number of jobs in a page, from 1 to 1,000.</summary>
+    /// <remarks>
+    /// If it is not set, the list has all jobs, and more than 100,000 or 64 MiB throw
+    /// <see cref="InvalidOperationException"/>.
+    /// </remarks>
+    public int Limit
+    {
+        get => NamedLimit ?? WholeList.PageSize;
+        init => NamedLimit = value;
+    }
+
+    /// <summary>The limit that the caller has set. Null if the caller has set none.</summary>
+    internal int? NamedLimit { get; private init; }
 
     /// <summary>A further condition for the jobs. Null if there is none.</summary>
     internal Func<Job, bool>? Filter { get; init; }
@@ -37,4 +50,21 @@ public sealed record JobQuery
 /// <param name="Next">
 /// Value of <see cref="JobQuery.After"/> for the next page. Null if this is the last page.
 /// </param>
-public sealed record JobPage(IReadOnlyList<Job> Jobs, string? Next);
+public sealed record JobPage(IReadOnlyList<Job> Jobs, string? Next)
+{
+    /// <summary>Joins the pages from a token on, for a caller that has set no limit.</summary>
+    internal static async ValueTask<JobPage> ReadAllAsync(
+        string? after,
+        Func<string?, ValueTask<JobPage>> read
+    ) =>
+        new(
+            await WholeList.ReadAsync(
+                "jobs",
+                after,
+                read,
+                static page => (page.Jobs, page.Next),
+                static job => (job.Details.Payload?.Length ?? 0) + (job.Result?.Body.Length ?? 0)
+            ),
+            null
+        );
+}

@@ -56,6 +56,23 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
     {
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(search);
+        if (search.NamedLimit is null)
+        {
+            return await JobPage.ReadAllAsync(
+                search.After,
+                after =>
+                    ListJobsAsync(
+                        search with
+                        {
+                            After = after,
+                            Limit = JobQuery.PageMax,
+                        },
+                        caller,
+                        ct
+                    )
+            );
+        }
+
         var (found, next) = await ListAsync<Job>(search, caller, ct);
         return new(found, next);
     }
@@ -68,6 +85,23 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
     {
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(search);
+        if (search.NamedLimit is null)
+        {
+            return await WorkflowPage.ReadAllAsync(
+                search.After,
+                after =>
+                    ListWorkflowsAsync(
+                        search with
+                        {
+                            After = after,
+                            Limit = JobQuery.PageMax,
+                        },
+                        caller,
+                        ct
+                    )
+            );
+        }
+
         var (found, next) = await ListAsync<Workflow>(search, caller, ct);
         return new(found, next);
     }

@@ -1,5 +1,6 @@
 using Waverless.Events;
 using Waverless.Jobs;
+using Waverless.Kv;
 using Waverless.Workflows;
 
 namespace Waverless.Search;
@@ -34,8 +35,19 @@ public abstract record WorkSearch
     /// <summary>First creation time that is excluded, rounded likewise. Null for no limit.</summary>
     public DateTimeOffset? To { get; init; }
 
-    /// <summary>Maximum size of the page, from 1 to 1,000. Default: 100.</summary>
-    public int Limit { get; init; } = 100;
+    /// <summary>Maximum number of matches in a page, from 1 to 1,000.</summary>
+    /// <remarks>
+    /// If it is not set, the list has all matches, and more than 100,000 or 64 MiB throw
+    /// <see cref="InvalidOperationException"/>.
+    /// </remarks>
+    public int Limit
+    {
+        get => NamedLimit ?? WholeList.PageSize;
+        init => NamedLimit = value;
+    }
+
+    /// <summary>The limit that the caller has set. Null if the caller has set none.</summary>
+    internal int? NamedLimit { get; private init; }
 
     /// <summary>The <c>Next</c> value of the previous page. Null for the first page.</summary>
     public string? After { get; init; }

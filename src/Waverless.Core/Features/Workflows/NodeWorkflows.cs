@@ -244,6 +244,14 @@ internal sealed class NodeWorkflows(
     {
         CallerContext.Leave();
         var wanted = query ?? new WorkflowQuery();
+        if (wanted.NamedLimit is null)
+        {
+            return await WorkflowPage.ReadAllAsync(
+                wanted.After,
+                after => ListAsync(wanted with { After = after, Limit = WorkflowQuery.PageMax }, ct)
+            );
+        }
+
         ArgumentOutOfRangeException.ThrowIfLessThan(wanted.Limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(wanted.Limit, WorkflowQuery.PageMax);
         await commits.OpenAsync(ready, wanted.App, ct);

@@ -131,13 +131,26 @@ internal sealed partial class AppKvStore(
             : entries;
     }
 
-    public async ValueTask<KvPage> ScanAsync(
+    public ValueTask<KvPage> ScanAsync(
         KvRange range,
         int partition = 0,
         CancellationToken ct = default
     )
     {
-        CallerContext.Leave();
+        using var outside = CallerContext.Suspend();
+        return WholeScan.ReadAsync(
+            range,
+            (Store: this, partition, ct),
+            static (scan, page) => scan.Store.ScanPageAsync(page, scan.partition, scan.ct)
+        );
+    }
+
+    private async ValueTask<KvPage> ScanPageAsync(
+        KvRange range,
+        int partition,
+        CancellationToken ct
+    )
+    {
         return await MarkBlobs(
             ReadAsync(
                 () =>
@@ -191,7 +204,11 @@ internal sealed partial class AppKvStore(
         var range = scan.Continuation is { } text
             ? tokens.Parse(scan.Range, text, commits.Limits.KeyBytesMax)
             : scan.Range;
-        var page = await (partition.Number < 0 ? ReadAsync(() => read(range), ct) : read(range));
+        var page = await WholeScan.ReadAsync(
+            range,
+            partition.Number < 0,
+            (isMerged, part) => isMerged ? ReadAsync(() => read(part), ct) : read(part)
+        );
         return new KvScanPage(
             page.Entries,
             page.Next is null ? null : tokens.Create(scan.Range, page.Entries[^1].Key)
@@ -202,6 +219,7 @@ internal sealed partial class AppKvStore(
     {
         using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(batch);
+        batch.SubmitBlobs();
         LossPolicy.RefuseStale.Report(batch.Loss);
         var context = app == PartitionId.MetadataApp ? default : commits.Contexts.OfHost(Scope);
         var write =
@@ -384,6 +402,11 @@ internal sealed partial class AppKvStore(
         CancellationToken ct
     )
     {
+        if (CommitKeys.CheckDeclared(commits.Catalog, app, batch) is { } undeclared)
+        {
+            return new(undeclared);
+        }
+
         var origin = new CommitOrigin(null, batch.Cascade, context.Named(batch.FairnessKey))
         {
             Messages = batch.Messages,

@@ -105,6 +105,34 @@ internal static class CommitKeys
                 ?? new PartitionId(app, 0);
     }
 
+    /// <summary>Rejects a batch of host code with a key that would miss its trigger.</summary>
+    /// <remarks>A function writes only declared keys, and the type of an entity declares its own.</remarks>
+    public static CommitResult? CheckDeclared(CatalogSnapshot catalog, string app, KvBatch batch)
+    {
+        if (
+            batch.MaintainsIndexes
+            || batch.Commit.MutationCount == 0
+            || catalog.KeysOf(app) is not { HasTriggers: true } declared
+        )
+        {
+            return null;
+        }
+
+        for (var reader = batch.Commit.Read(); reader.TryRead(out var operation); )
+        {
+            if (
+                operation.ChangesData
+                && operation.Tag.IsPut()
+                && declared.FindMissedTrigger(operation.Key) is { } reason
+            )
+            {
+                return CommitResult.Rejected(CommitRejection.UndeclaredKey, reason);
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Returns a rejection if a key is empty or a key or value is too long, or null.</summary>
     public static CommitResult? CheckSizes(
         this CommitPipeline commits,

@@ -222,7 +222,7 @@ internal readonly ref struct EventMatcher(
     }
 
     private static bool CarriesValue(TriggerTarget target, in CommitOperation operation) =>
-        target.ValueAtEvent && operation.Tag.IsPut();
+        target.CapturesWrites && operation.Tag.IsPut();
 
     /// <summary>
     /// Returns the key in the form <c>@app/key</c>, which functions of other apps use to read it.

@@ -187,11 +187,11 @@ internal sealed class KeyEraser(
         List<(PartitionId, KvKey)> places = [(home, key)];
         foreach (var target in commits.Catalog.TriggersOn(home.App).Find(key.Span))
         {
-            if (target.ValueAtEvent && target.Function.App != home.App)
+            if (target.CapturesWrites && target.Function.App != home.App)
             {
                 places.AddRange((home, qualified), (new(target.Function.App, 0), qualified));
             }
-            else if (target.ValueAtEvent && home.Epoch > PartitionId.PlainEpoch)
+            else if (target.CapturesWrites && home.Epoch > PartitionId.PlainEpoch)
             {
                 // A repartitioning leaves dead letters in their partitions.
                 var count =

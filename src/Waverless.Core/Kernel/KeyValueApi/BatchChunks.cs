@@ -51,7 +51,7 @@ internal sealed class BatchChunks(Func<KvBatch, ValueTask> commit)
         var deleted = 0;
         for (KvRange? rest = range; rest is { } next && deleted < range.Limit; )
         {
-            var page = await scan(next with { Limit = range.Limit - deleted });
+            var page = await scan((next with { Limit = range.Limit - deleted }).InPages());
             foreach (var entry in page.Entries)
             {
                 await AddAsync(entry.Key, static (batch, key) => batch.Delete(key));

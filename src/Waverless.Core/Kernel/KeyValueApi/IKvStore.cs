@@ -40,8 +40,11 @@ public interface IKvStore
         CancellationToken ct = default
     ) => SnapshotReads.ReadEachAsync(keys, (key, into) => GetAsync(key, into, ct));
 
-    /// <summary>Reads one page of a range in key order, from all partitions.</summary>
-    /// <remarks>The page is a snapshot only if the app has one partition.</remarks>
+    /// <summary>Reads a range in key order from all partitions, or one page if it has a limit.</summary>
+    /// <remarks>
+    /// The result is a snapshot only if it fits one page and the app has one partition. Without a limit, a
+    /// range of more than 100,000 keys or 64 MiB throws <see cref="InvalidOperationException"/>.
+    /// </remarks>
     /// <param name="range">Range to read.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
@@ -49,8 +52,8 @@ public interface IKvStore
         ScanAsync(range, DecoratedStore.WholeAppOf(this), ct);
 
     /// <summary>
-    /// Reads one page of a range in one partition, in key order. All entries of the page come from the
-    /// same snapshot.
+    /// Reads a range in one partition in key order, or one page if it has a limit. All entries of a page come
+    /// from the same snapshot.
     /// </summary>
     /// <param name="range">Range to read.</param>
     /// <param name="partition">

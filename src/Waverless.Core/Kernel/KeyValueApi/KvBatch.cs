@@ -43,6 +43,9 @@ public sealed partial class KvBatch
     /// <summary>Whether the batch also changes the index entries of the entities that it changes.</summary>
     internal bool MaintainsIndexes { get; set; }
 
+    /// <summary>Whether the values were computed from the revisions that the batch requires.</summary>
+    internal bool IsUpdate { get; set; }
+
     /// <summary>The worst loss in the JSON of the values. Null if there is none.</summary>
     internal Loss? Loss { get; private set; }
 
@@ -344,6 +347,9 @@ public sealed partial class KvBatch
         return this;
     }
 
+    /// <summary>Records that the code has tried to commit the blobs, whatever the result will be.</summary>
+    internal void SubmitBlobs() => _blobs?.ForEach(static blob => blob.WasSubmitted = true);
+
     internal KvBatch Copy() => (KvBatch)MemberwiseClone();
 
     /// <summary>Returns a batch with other data keys and the same messages and records.</summary>
@@ -351,7 +357,10 @@ public sealed partial class KvBatch
     {
         foreach (var blob in CollectionsMarshal.AsSpan(_blobs))
         {
-            blob.DemandStoredAs(map(blob.Key, state));
+            if (blob.PrefixedKey is not null)
+            {
+                blob.DemandStoredAs(map(blob.Key, state));
+            }
         }
 
         Mapped?.Clear();
@@ -418,9 +427,6 @@ public sealed partial class KvBatch
     {
         ArgumentNullException.ThrowIfNull(blob);
         Commit.RequirePresent(BlobKeys.Owner(blob.Descriptor.Id.Span), KeyArea.System);
-        if (blob.PrefixedKey is not null)
-        {
-            (_blobs ??= []).Add(blob);
-        }
+        (_blobs ??= []).Add(blob);
     }
 }

@@ -2,6 +2,7 @@ using Waverless.Cluster;
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
 using Waverless.Jobs;
+using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Outputs;
 
@@ -22,7 +23,17 @@ internal sealed class JobResponses(IJobs jobs, Node node, NodeViews views, IWork
             return ViewResponse.Error(ViewResponse.BadRequest, problem);
         }
 
-        return ApiJson.ResponseOf(Describe(await jobs.ListAsync(wanted, ct)));
+        return ApiJson.ResponseOf(
+            Describe(
+                await jobs.ListAsync(
+                    wanted with
+                    {
+                        Limit = wanted.NamedLimit ?? WholeList.PageSize,
+                    },
+                    ct
+                )
+            )
+        );
     }
 
     public JobList Describe(JobPage page)

@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Tenancy;
 using Waverless.Workflows;
@@ -35,7 +36,13 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
         WorkflowPage page;
         do
         {
-            page = await workflows.ListAsync(wanted, ct);
+            page = await workflows.ListAsync(
+                wanted with
+                {
+                    Limit = wanted.NamedLimit ?? WholeList.PageSize,
+                },
+                ct
+            );
             page = new(
                 [.. page.Workflows.Where(one => TenantRows.Includes(TenantOf(one)))],
                 page.Next

@@ -187,6 +187,15 @@ internal sealed class FlowControl(NodeSource nodes, IServiceProvider services) :
     {
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(query);
+        if (query.NamedLimit is null)
+        {
+            return await WaitingPage.ReadAllAsync(
+                query.After,
+                after =>
+                    ListWaitingAsync(query with { After = after, Limit = ViewPage.LimitMax }, ct)
+            );
+        }
+
         var arguments = ViewQuery
             .Empty.With("function", query.Function)
             .With("key", query.Key)

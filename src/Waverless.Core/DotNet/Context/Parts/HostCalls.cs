@@ -128,6 +128,15 @@ internal static class HostCalls
         await context.CommitOneAsync(batch);
     }
 
+    /// <summary>Passes a batch to the host. The caller must have entered the gate.</summary>
+    public static ValueTask<CommitResult> CommitOnHostAsync(
+        this FunctionContext context,
+        KvBatch batch
+    ) =>
+        context.TriggerValue is { IsCaptured: true } value
+            ? value.CommitAsync(context.Host, batch, context.Resources.WaitToken)
+            : context.Host.CommitAsync(batch, context.Resources.WaitToken);
+
     /// <summary>Writes or deletes one key. Reuses a batch unless another operation is in progress.</summary>
     public static ValueTask WriteKeyAsync(
         this FunctionContext context,
@@ -232,7 +241,7 @@ internal static class HostCalls
         try
         {
             context.Resources.DemandCarriedUnchanged();
-            var result = await context.Host.CommitAsync(batch, context.Resources.WaitToken);
+            var result = await context.CommitOnHostAsync(batch);
             if (!result.IsCommitted)
             {
                 throw new InvocationRefusedException(

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Entities.Storing;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -22,9 +23,16 @@ internal static class FailureMapping
             : result;
 
     public static InvocationResult OfWrite(KvWriteException refused, FunctionAddress function) =>
-        refused.Result.Status == CommitStatus.ConditionFailed
-            ? CommitFailures.ToResult(refused)
-            : CommitFailures.ToResult(refused.Result, function);
+        refused.Result switch
+        {
+            // A retry would have the same outdated entity, and would delay the later events of its key.
+            { FailedCondition: StaleWrites.Condition } => InvocationResult.Fail(
+                InvocationStatus.PermissionDenied,
+                refused.Message
+            ),
+            { Status: CommitStatus.ConditionFailed } => CommitFailures.ToResult(refused),
+            _ => CommitFailures.ToResult(refused.Result, function),
+        };
 
     /// <summary>Returns the status of a batch's event for which the node has refused an operation.</summary>
     /// <remarks>A status without an error class, such as an overload, is retried like 'failed'.</remarks>

@@ -231,7 +231,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         var before = await FindEntriesAsync(area, state, kind);
         if (value is not { } entry)
         {
-            EntityWrite.ReplaceEntries(_batch, before, [], [], null);
+            EntityWrite.ReplaceEntries(_batch, before, [], [], default);
             return null;
         }
 
@@ -265,7 +265,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
             return Refuse($"The value is not a valid {kind.Name}. {error}");
         }
 
-        EntityWrite.ReplaceEntries(_batch, before, after, entry.Value.Span, lifetime);
+        EntityWrite.ReplaceEntries(_batch, before, after, entry.Value.Span, new(lifetime));
         return await kind.PrepareWriteAsync(_entities, _batch, state, before, after);
     }
 

@@ -20,12 +20,18 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
 
     private readonly KvBatch _batch = Interlocked.Exchange(ref _spare, null) ?? new KvBatch();
 
-    private bool _isDuplicate;
+    // Whether a failed condition would fail again.
+    private bool _isRefused;
+
+    private bool _isUpdate;
+
+    // The expiry of the entity that an update has read.
+    private long _keptDeadlineMs;
 
     // The additional condition for replacing an unreadable entity. Null for other entities.
     private (KvKey Key, ulong? Revision)? _guard;
 
-    /// <summary>Time after which the entity expires. Null if it does not expire.</summary>
+    /// <summary>Time after which the entity expires. With null, only an update keeps an expiry.</summary>
     public TimeSpan? Lifetime { get; init; }
 
     /// <summary>Whether the commit fails if the entity already exists.</summary>
@@ -53,6 +59,11 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
 
     private async ValueTask<CommitResult> ReplaceAsync(T? value)
     {
+        if (value is null && await source.HasUnseenValueAsync(key))
+        {
+            return CommitResult.Committed(default);
+        }
+
         while (true)
         {
             var store = await source.LocateAsync(key);
@@ -70,7 +81,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
             var result = await CommitAsync(store, state, old, value);
             if (
                 result.Status != CommitStatus.ConditionFailed
-                || _isDuplicate
+                || _isRefused
                 || (IsNew && result.FailedCondition == 1)
             )
             {
@@ -91,11 +102,13 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
                 return Check(CommitResult.ConditionFailed(0), "does not exist");
             }
 
+            _isUpdate = true;
+            _keptDeadlineMs = entry.DeadlineMs;
             var old = T.Entity.Decode(entry);
             var entries = await EntityWrite.FindEntriesAsync(store, state, entry, old);
             var described = new StoredEntity(T.Entity, entry.Number, entries);
             var result = await CommitAsync(store, state, described, change(old));
-            if (result.Status != CommitStatus.ConditionFailed || _isDuplicate)
+            if (result.Status != CommitStatus.ConditionFailed || _isRefused)
             {
                 return Check(result, "was not changed");
             }
@@ -141,12 +154,14 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
             { } duplicate
         )
         {
-            _isDuplicate = true;
+            _isRefused = true;
             return duplicate;
         }
 
         Write(old, value, indexKeys);
+        _batch.IsUpdate = _isUpdate;
         var result = await store.CommitAsync(_batch);
+        _isRefused = result.FailedCondition == StaleWrites.Condition;
         if (isStateChanged || result.FailedCondition == 0)
         {
             store.InvalidateState(T.Entity.StateKey);
@@ -165,15 +180,16 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
     {
         if (value is null)
         {
-            EntityWrite.ReplaceEntries(_batch, old.IndexKeys, [], [], null);
+            EntityWrite.ReplaceEntries(_batch, old.IndexKeys, [], [], default);
             _batch.Delete(key);
             return;
         }
 
         var json = T.Entity.Encode(value, LossPolicy.RefuseStale);
         var first = _batch.Commit.OperationCount;
-        EntityWrite.Set(_batch, key, json, Lifetime);
-        EntityWrite.ReplaceEntries(_batch, old.IndexKeys, indexKeys, json, Lifetime);
+        var expiry = new EntityExpiry(Lifetime, _keptDeadlineMs);
+        expiry.Set(_batch, key, json);
+        EntityWrite.ReplaceEntries(_batch, old.IndexKeys, indexKeys, json, expiry);
         _batch.DeclareFrom(first, value, T.Entity.Contract);
     }
 

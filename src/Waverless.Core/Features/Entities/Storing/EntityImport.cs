@@ -91,8 +91,13 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
                 remaining.RemoveAll(next.Take(count).ToHashSet().Contains);
             }
             else if (
-                result.Status == CommitStatus.ConditionFailed
-                || (result.Rejection == CommitRejection.TooLarge && count > 1)
+                (
+                    result is
+                    {
+                        Status: CommitStatus.ConditionFailed,
+                        FailedCondition: not StaleWrites.Condition
+                    }
+                ) || (result.Rejection == CommitRejection.TooLarge && count > 1)
             )
             {
                 limit = Math.Max(1, count / 2);
@@ -154,8 +159,9 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
             }
 
             var first = batch.Commit.OperationCount;
-            EntityWrite.Set(batch, entity.Key, entity.Json, lifetime);
-            EntityWrite.ReplaceEntries(batch, before, entity.IndexKeys, entity.Json, lifetime);
+            var expiry = new EntityExpiry(lifetime);
+            expiry.Set(batch, entity.Key, entity.Json);
+            EntityWrite.ReplaceEntries(batch, before, entity.IndexKeys, entity.Json, expiry);
             batch.DeclareFrom(first, null, T.Entity.Contract);
         } while (
             ++count < entities.Count

@@ -164,7 +164,7 @@ internal static class EntityWrite
         KvKey[] before,
         KvKey[] after,
         ReadOnlySpan<byte> json,
-        TimeSpan? lifetime
+        EntityExpiry expiry
     )
     {
         foreach (var entry in before)
@@ -177,12 +177,9 @@ internal static class EntityWrite
 
         foreach (var entry in after)
         {
-            Set(batch, entry, json, lifetime);
+            expiry.Set(batch, entry, json);
         }
     }
-
-    public static void Set(KvBatch batch, KvKey key, ReadOnlySpan<byte> json, TimeSpan? lifetime) =>
-        _ = lifetime is { } span ? batch.Set(key, json, span) : batch.Set(key, json);
 
     /// <summary>Throws if the search for duplicates would have to read an unreadable entity.</summary>
     private static async ValueTask DemandUniqueIndexesAsync<T>(

@@ -103,7 +103,9 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
             Own is { } own ? own.GetAsync(key) : store.GetAsync(key, ct);
 
         public ValueTask<KvPage> ScanAsync(KvRange range) =>
-            Own is { } own ? own.ScanAsync(range) : store.ScanAsync(range, ct);
+            Own is { } own
+                ? own.ScanAsync(range)
+                : store.ScanAsync(range.InPages() with { IsOfEntities = true }, ct);
 
         public ValueTask<CommitResult> CommitAsync(KvBatch batch)
         {

@@ -33,6 +33,9 @@ internal interface IEntitySource
 
     ValueTask<KvEntry?> GetAsync(KvKey key);
 
+    /// <summary>Returns whether a key has started the function, and has since got an unread value.</summary>
+    ValueTask<bool> HasUnseenValueAsync(KvKey key) => new(false);
+
     ValueTask<AppLayouts> GetLayoutsAsync();
 
     /// <summary>Returns a partition.</summary>

@@ -119,11 +119,14 @@ internal sealed partial class TenantStore(AppKvStore stored, AmbientTenant? sele
         TenantScan.DemandStored(view, range);
         return view.Caller.IsAcross
             ? await stored.ScanAsync(range, partition, ct)
-            : await stored.MarkBlobs(
+            : await WholeScan.ReadAsync(range, partition, ReadPageAsync);
+
+        ValueTask<KvPage> ReadPageAsync(int number, KvRange page) =>
+            stored.MarkBlobs(
                 stored.ReadAsync(
                     () =>
-                        Scan(Tenant, view.Layouts.SelectedBy(partition), isOfEntities: false, ct)
-                            .ReadAsync(range),
+                        Scan(Tenant, view.Layouts.SelectedBy(number), isOfEntities: false, ct)
+                            .ReadAsync(page),
                     ct
                 )
             );

@@ -162,14 +162,25 @@ internal sealed class StepScope(
     public ValueTask ConnectAsync(CancellationToken ct) =>
         Services.GetRequiredService<ITransactionScope>().ConnectAsync(ct);
 
-    /// <summary>Saves the changes of the step's database contexts when its code has returned.</summary>
+    /// <summary>Checks the step's blobs and contexts, and writes its queued statements, after its code.</summary>
     public Task<byte[]> SaveAfterAsync(Task<byte[]> code)
     {
-        return context.Resources.Environment.HasTransactions ? SaveAsync() : code;
+        // Most steps that end at once have used no service.
+        var isUnused = code.IsCompleted && _scope is null;
+        return isUnused ? code : SaveAsync();
 
         async Task<byte[]> SaveAsync()
         {
             var result = await code;
+            if (
+                !_isClosed
+                && Store?.Host is InvocationHost host
+                && host.Run.Find<InvocationBlobs>()?.FindUnset() is { } unset
+            )
+            {
+                throw new InvalidOperationException(unset);
+            }
+
             if (!_isClosed && _database is { NeedsSave: true })
             {
                 var token = context.Resources.IsLate ? context.Resources.CallerToken : ct;

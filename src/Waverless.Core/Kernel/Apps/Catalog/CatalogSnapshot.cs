@@ -10,6 +10,8 @@ internal sealed class CatalogSnapshot
 {
     private readonly AppTable<KeyPatternIndex> _triggers = AppTable<KeyPatternIndex>.Empty;
 
+    private readonly AppTable<Lazy<DeclaredKeys>> _declared = AppTable<Lazy<DeclaredKeys>>.Empty;
+
     // For each app, whether it is deployed or not, the apps whose manifests name its keys.
     private readonly AppTable<string[]> _users = AppTable<string[]>.Empty;
     private readonly int _keySets;
@@ -32,6 +34,7 @@ internal sealed class CatalogSnapshot
         _keySets = last._keySets - (before?.KeySets.Length ?? 0) + (after?.KeySets.Length ?? 0);
         _scripts = last._scripts - CountScripts(before) + CountScripts(after);
         (_users, _triggers) = (last._users, last._triggers);
+        _declared = last._declared;
         var (named, watched) = (new HashSet<string>(), new HashSet<string> { name });
         AddOwners(before, named, watched);
         foreach (var owner in named)
@@ -49,9 +52,13 @@ internal sealed class CatalogSnapshot
 
         foreach (var owner in watched)
         {
-            _triggers = CreateIndex(owner) is { Count: > 0 } index
+            var manifests = ManifestsOf(owner);
+            _triggers = CreateIndex(manifests) is { Count: > 0 } index
                 ? _triggers.With(owner, index)
                 : _triggers.Without(owner);
+            _declared = manifests is []
+                ? _declared.Without(owner)
+                : _declared.With(owner, DeclaredBy(manifests));
         }
     }
 
@@ -98,6 +105,9 @@ internal sealed class CatalogSnapshot
     /// </summary>
     public KeyPatternIndex TriggersOn(string app) =>
         _triggers.TryGetValue(app, out var index) ? index : KeyPatternIndex.Empty;
+
+    /// <summary>Returns the patterns of an app's keys. Null if the app is not deployed.</summary>
+    public DeclaredKeys? KeysOf(string app) => _declared.GetValueOrDefault(app)?.Value;
 
     /// <summary>Returns an app if one of its functions waits for a set of keys, otherwise null.</summary>
     public DeployedApp? FindWithKeySets(string app) =>
@@ -160,11 +170,20 @@ internal sealed class CatalogSnapshot
         named.Remove(app.Manifest.Name);
     }
 
-    private KeyPatternIndex CreateIndex(string owner)
+    private static KeyPatternIndex CreateIndex(List<AppManifest> manifests) =>
+        manifests is [var owner, ..]
+            ? KeyPatternIndex.Create(owner, manifests)
+            : KeyPatternIndex.Empty;
+
+    private static Lazy<DeclaredKeys> DeclaredBy(List<AppManifest> manifests) =>
+        new(() => new(manifests[0], manifests), LazyThreadSafetyMode.PublicationOnly);
+
+    /// <summary>Returns an app and the apps that name its keys. Empty if the app is not deployed.</summary>
+    private List<AppManifest> ManifestsOf(string owner)
     {
         if (!Apps.TryGetValue(owner, out var deployed))
         {
-            return KeyPatternIndex.Empty;
+            return [];
         }
 
         List<AppManifest> manifests = [deployed.Manifest];
@@ -173,6 +192,6 @@ internal sealed class CatalogSnapshot
             manifests.Add(Apps[user].Manifest);
         }
 
-        return KeyPatternIndex.Create(deployed.Manifest, manifests);
+        return manifests;
     }
 }

@@ -127,6 +127,11 @@ public sealed record FunctionManifest
     /// <summary>Whether a parameter receives the entity whose key started the invocation.</summary>
     internal bool TakesEntity { get; init; }
 
+    /// <summary>Whether the event of each write stores the value.</summary>
+    /// <remarks>Merged events, sets and the events of every node have no value of their own.</remarks>
+    internal bool CapturesWrites =>
+        ValueAtEvent || (TakesEntity && Debounce is null && AllKeys is null && !IsOnEveryNode);
+
     /// <summary>
     /// What happens to an event after its last failed attempt. Default:
     /// <see cref="PoisonPolicy.DeadLetter"/>.

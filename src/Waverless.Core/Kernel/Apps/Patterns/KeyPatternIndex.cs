@@ -109,6 +109,7 @@ internal sealed class KeyPatternIndex
                     yield return new TriggerTarget(address, trigger)
                     {
                         ValueAtEvent = function.ValueAtEvent,
+                        CapturesWrites = function.CapturesWrites,
                         Debounce = function.Debounce,
                         Shares = own ? default : SharingRules.Shares(owner, user.Name),
                     };

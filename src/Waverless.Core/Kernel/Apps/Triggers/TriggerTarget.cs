@@ -19,6 +19,9 @@ internal sealed record TriggerTarget(FunctionAddress Function, KeyTrigger Trigge
     /// </summary>
     public bool ValueAtEvent { get; init; }
 
+    /// <inheritdoc cref="FunctionManifest.CapturesWrites"/>
+    public bool CapturesWrites { get; init; }
+
     /// <inheritdoc cref="FunctionManifest.Debounce"/>
     public FunctionDebounce? Debounce { get; init; }
 

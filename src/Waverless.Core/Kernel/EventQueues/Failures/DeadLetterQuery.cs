@@ -34,8 +34,19 @@ public sealed record DeadLetterQuery
     /// </summary>
     public DeadLetterId? After { get; init; }
 
-    /// <summary>Maximum number of results, from 1 to 1,000. Default: 100.</summary>
-    public int Limit { get; init; } = 100;
+    /// <summary>Maximum number of dead letters in a page, from 1 to 1,000.</summary>
+    /// <remarks>
+    /// If it is not set, the list has all dead letters, and more than 100,000 or 64 MiB throw
+    /// <see cref="InvalidOperationException"/>.
+    /// </remarks>
+    public int Limit
+    {
+        get => NamedLimit ?? WholeList.PageSize;
+        init => NamedLimit = value;
+    }
+
+    /// <summary>The limit that the caller has set. Null if the caller has set none.</summary>
+    internal int? NamedLimit { get; private init; }
 
     /// <summary>Whether other nodes omit the payloads from the dead letters that they return.</summary>
     internal bool WithoutPayload { get; init; }
@@ -61,4 +72,21 @@ public sealed record DeadLetterQuery
 /// <param name="Next">
 /// Value of <see cref="DeadLetterQuery.After"/> for the next page. Null if this is the last page.
 /// </param>
-public sealed record DeadLetterPage(IReadOnlyList<DeadLetter> Letters, DeadLetterId? Next);
+public sealed record DeadLetterPage(IReadOnlyList<DeadLetter> Letters, DeadLetterId? Next)
+{
+    /// <summary>Joins the pages from a token on, for a caller that has set no limit.</summary>
+    internal static async ValueTask<DeadLetterPage> ReadAllAsync(
+        DeadLetterId? after,
+        Func<DeadLetterId?, ValueTask<DeadLetterPage>> read
+    ) =>
+        new(
+            await WholeList.ReadAsync(
+                "dead letters",
+                after,
+                read,
+                static page => (page.Letters, page.Next),
+                static letter => letter.Record.Payload.Length
+            ),
+            null
+        );
+}

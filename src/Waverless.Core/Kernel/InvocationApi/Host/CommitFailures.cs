@@ -20,7 +20,8 @@ internal static class CommitFailures
                     InvocationStatus.QueueFull,
                 CommitRejection.Overloaded => InvocationStatus.Overloaded,
                 CommitRejection.TooLarge => InvocationStatus.TooLarge,
-                CommitRejection.CrossPartition => InvocationStatus.PermissionDenied,
+                CommitRejection.CrossPartition or CommitRejection.UndeclaredKey =>
+                    InvocationStatus.PermissionDenied,
                 CommitRejection.QuotaExceeded => InvocationStatus.QuotaExceeded,
                 CommitRejection.Closed or CommitRejection.Unavailable =>
                     InvocationStatus.Unavailable,

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Waverless.Apps;
 using Waverless.Kv;
+using Waverless.Runtime;
 
 namespace Waverless.Invocations;
 
@@ -83,6 +84,18 @@ internal sealed class InvocationBlobs(InvocationRun run, BlobStore blobs)
         run.Hold(BlobStore.ChunkBytes);
         return writer;
     }
+
+    /// <summary>Returns the error for a blob that the run has written and not set, or null.</summary>
+    public string? FindUnset() =>
+        _writers.Select(writer => writer.UnsetKey).FirstOrDefault(key => key is not null)
+            is { } unset
+            ? $"'{run.Call.Address}' has written the blob '{unset}', but has not set it. "
+                + (
+                    run.Function.App.Traits.Kind == InstanceKind.Managed
+                        ? "Commit a batch with SetBlob(await writer.CompleteAsync()), or call writer.Discard()."
+                        : "Set the blob, or close it to discard it."
+                )
+            : null;
 
     /// <summary>Adds the open blobs to the traffic of the run, which has ended.</summary>
     public void RecordTraffic()

@@ -349,11 +349,20 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     /// </summary>
     public ValueTask<FunctionOutcome> FinishAsync(in InvocationResult returned)
     {
-        var result = ErrorResponses.Judge(run, returned);
+        var result = CheckBlobs(ErrorResponses.Judge(run, returned));
         return run.Find<IRunBuffer>() is { } buffer
             ? FlushAsync(buffer, result)
             : FilterAsync(result);
     }
+
+    /// <summary>Fails a run that would succeed without a blob that it has written.</summary>
+    private InvocationResult CheckBlobs(in InvocationResult result) =>
+        run.Find<InvocationBlobs>() is { } blobs
+        && result is { IsCompleted: true, HttpStatus: < 400 }
+        && run.Call.Batch is not { HasFailed: true }
+        && blobs.FindUnset() is { } error
+            ? InvocationResult.Fail(InvocationStatus.Failed, error)
+            : result;
 
     private async ValueTask<FunctionOutcome> FlushAsync(IRunBuffer buffer, InvocationResult result)
     {

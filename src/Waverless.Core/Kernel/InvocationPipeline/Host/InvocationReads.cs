@@ -191,6 +191,11 @@ internal readonly struct InvocationReads(InvocationRun run)
         var entries = page
             .Entries.Where(entry => permissions.MayRead(scan.Qualify(entry.Key)))
             .ToList();
+        if (entries.Count < page.Entries.Count && !range.IsOfEntities)
+        {
+            DemandDeclared(scan, page);
+        }
+
         page =
             transaction?.Writes.Merge(entries, range, page.Next) ?? new KvPage(entries, page.Next);
 
@@ -252,6 +257,24 @@ internal readonly struct InvocationReads(InvocationRun run)
         catch (StorageException failure)
         {
             throw CommitFailures.ToException(failure);
+        }
+    }
+
+    /// <summary>Throws if a scan would omit a key that no pattern of its app matches.</summary>
+    private void DemandDeclared(QualifiedScan scan, KvPage page)
+    {
+        var app = scan.Partition.App;
+        var declared = run.Catalog.KeysOf(app);
+        var owner = app == run.Call.Address.App ? null : app;
+        foreach (var entry in page.Entries)
+        {
+            if (
+                declared?.FindMissedScan(entry.Key.Span, run.Function, owner) is { } reason
+                && !run.Permissions.MayRead(scan.Qualify(entry.Key))
+            )
+            {
+                throw new InvocationRefusedException(InvocationStatus.PermissionDenied, reason);
+            }
         }
     }
 

@@ -12,6 +12,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
     public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(batch);
+        batch.SubmitBlobs();
         run.CheckLoops?.Invoke(batch);
         batch = run.ToStored(batch);
         return run.Call.Batch is { Current: > 0 } events && run.IsAtomic
@@ -84,6 +85,14 @@ internal readonly struct InvocationWrites(InvocationRun run)
         batch = run.IsNested && batch.Messages.Count > 0 ? batch.WithoutDeclarations() : batch;
         var function = run.Function;
         var reachesOther = run.Permissions.Demand(batch.Commit);
+        if (
+            function.Manifest.Traits.IsHostCode
+            && CommitKeys.CheckDeclared(run.Catalog, function.Address.App, batch) is { } undeclared
+        )
+        {
+            throw CommitFailures.ToException(undeclared, undeclared.Reason!);
+        }
+
         var buffered = run.Transaction?.Writes.Messages.Count ?? 0;
         OutgoingMessages.Validate(
             run.Catalog,

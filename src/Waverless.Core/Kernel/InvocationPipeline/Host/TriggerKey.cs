@@ -29,6 +29,9 @@ internal struct TriggerKey(EventRecord? cause, EventId id, KeySet? set)
 
     public readonly ReadOnlyMemory<byte> Key => _change?.Key ?? default;
 
+    /// <summary>The revision of the event, or the last one that the function has read or written.</summary>
+    public readonly ulong Number => _number;
+
     public readonly bool Is(ReadOnlySpan<byte> key) => !Key.IsEmpty && key.SequenceEqual(Key.Span);
 
     /// <summary>

@@ -23,6 +23,9 @@ public sealed class KvBlob
     /// <summary>The key with the prefix of its tenant. Null if the key is stored as it is.</summary>
     internal KvKey? PrefixedKey { get; init; }
 
+    /// <summary>Whether a commit of the blob has been attempted.</summary>
+    internal bool WasSubmitted { get; set; }
+
     internal void DemandStoredAs(KvKey stored)
     {
         if (stored != PrefixedKey)

@@ -10,7 +10,8 @@ namespace Waverless.Kv;
 /// </summary>
 /// <remarks>
 /// Dispose the writer after the commit, because disposal deletes an uncommitted blob. If a function
-/// opened the writer, the blob is kept until the function ends.
+/// opened the writer, the blob is kept until the function ends, and the function fails unless it has set the
+/// blob or called <see cref="Discard"/>.
 /// </remarks>
 public sealed class KvBlobWriter : IAsyncDisposable
 {
@@ -25,6 +26,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
     private long _lastCommit;
     private readonly bool _isFromInvocation;
     private bool _isDisposed;
+    private bool _isGivenUp;
     private int _isReleased;
     private KvBlob? _blob;
     private KvKey? _name;
@@ -72,6 +74,12 @@ public sealed class KvBlobWriter : IAsyncDisposable
         set => field = BlobHeaders.Check(value, nameof(FileName));
     }
 
+    /// <summary>The key of a blob that was written, and neither set nor given up. Otherwise null.</summary>
+    internal KvKey? UnsetKey =>
+        !_isGivenUp && (_blob is { } blob ? !blob.WasSubmitted : Length > 0)
+            ? _name ?? _key
+            : default(KvKey?);
+
     /// <summary>
     /// Appends bytes. If another node owns the key, that node may delete the blob after 10 minutes
     /// without a write or a commit.
@@ -95,6 +103,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
 
         if (Length + bytes.Length > _blobs.BytesMax)
         {
+            _isGivenUp = true;
             throw new KvWriteException(
                 KvRejection.ValueLength(_key.Span, Length + bytes.Length, _blobs.BytesMax)
             );
@@ -157,12 +166,24 @@ public sealed class KvBlobWriter : IAsyncDisposable
                 await WriteAsync(buffer.AsMemory(0, count), ct);
             }
         }
+        catch
+        {
+            _isGivenUp = true;
+            throw;
+        }
         finally
         {
             ArrayPool<byte>.Shared.Return(buffer);
         }
 
         return await CompleteAsync(ct);
+    }
+
+    /// <summary>Declares that the blob will not be set, and closes the writer.</summary>
+    public void Discard()
+    {
+        _isGivenUp = true;
+        _isDisposed = true;
     }
 
     /// <summary>Deletes the blob in the background unless it was committed.</summary>
@@ -234,6 +255,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
         var result = await _blobs.CommitAsync(_partition, commit, ct);
         if (!result.IsCommitted)
         {
+            _isGivenUp = true;
             throw new KvWriteException(result);
         }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.InteropServices;
 using Waverless.Invocations;
 
 namespace Waverless.Kv;
@@ -27,6 +28,9 @@ internal sealed class UnloadedBlob(KvKey key) : MemoryManager<byte>
 
         return marked is null ? page : page with { Entries = marked };
     }
+
+    public static bool Is(ReadOnlyMemory<byte> value) =>
+        MemoryMarshal.TryGetMemoryManager<byte, UnloadedBlob>(value, out _);
 
     public override Span<byte> GetSpan() => throw Refusal();
 

@@ -98,6 +98,9 @@ public enum CommitRejection
     /// commit and the transaction can only take effect together.
     /// </summary>
     TransactionFailed,
+
+    /// <summary>A key begins like the pattern of a trigger, but matches no pattern of its app.</summary>
+    UndeclaredKey,
 }
 
 /// <summary>Result of a commit. Expected failures are returned as results and not thrown.</summary>

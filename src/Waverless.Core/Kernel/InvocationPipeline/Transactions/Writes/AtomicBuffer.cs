@@ -62,7 +62,7 @@ internal sealed class AtomicBuffer(Invocation call, bool numbersWrites)
         _index ??= new(
             Buffered,
             _completed?.Operations ?? Buffered.OperationCount,
-            call.Batch,
+            call,
             numbersWrites
         );
 
@@ -232,7 +232,7 @@ internal sealed class AtomicBuffer(Invocation call, bool numbersWrites)
         }
 
         into.Write(value);
-        read = new KvRead(true, Index.NumberOf(value), value.Length);
+        read = new KvRead(true, Index.NumberOf(value), value.Length, Index.DeadlineOf(value));
         return true;
     }
 

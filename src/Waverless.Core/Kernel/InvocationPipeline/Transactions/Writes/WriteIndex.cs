@@ -1,4 +1,5 @@
 using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
@@ -8,6 +9,7 @@ namespace Waverless.Transactions;
 internal sealed class WriteIndex
 {
     private readonly SortedDictionary<KvKey, byte[]?> _written = new(KeyOrder.Instance);
+    private readonly Invocation _call;
     private readonly bool _numbersWrites;
 
     // The written keys for range lookups, from the first lookup on. Can contain keys of failed events.
@@ -16,10 +18,14 @@ internal sealed class WriteIndex
     // Each write has its own array, which gets a number when it is first read.
     private Dictionary<byte[], ulong>? _numbers;
 
-    public WriteIndex(Commit buffered, int operations, EventBatch? batch, bool numbersWrites)
+    // The expiry of each write that has one.
+    private Dictionary<byte[], long>? _deadlines;
+
+    public WriteIndex(Commit buffered, int operations, Invocation call, bool numbersWrites)
     {
+        _call = call;
         Add(buffered, operations, null);
-        Savepoint = batch is null ? null : new(batch);
+        Savepoint = call.Batch is { } batch ? new(batch) : null;
         _numbersWrites = numbersWrites;
     }
 
@@ -77,7 +83,7 @@ internal sealed class WriteIndex
 
             if (_written[key] is { } value)
             {
-                merged.Add(new KvEntry(key, value, NumberOf(value)));
+                merged.Add(new KvEntry(key, value, NumberOf(value), DeadlineOf(value)));
                 own++;
             }
         }
@@ -111,6 +117,9 @@ internal sealed class WriteIndex
         return _numbers[value];
     }
 
+    /// <summary>Returns the expiry time of a write, or 0. A lifetime can end later, by the commit.</summary>
+    public long DeadlineOf(byte[] value) => _deadlines?.GetValueOrDefault(value) ?? 0;
+
     /// <summary>Adds the writes among the first operations of a batch.</summary>
     public void Add(Commit batch, int operations, Baggage? baggage)
     {
@@ -127,6 +136,11 @@ internal sealed class WriteIndex
                 // ToArray would return the same array for all empty values.
                 var value = new byte[operation.Value.Length];
                 operation.Value.CopyTo(value);
+                if (operation.Tag != CommitTag.Put)
+                {
+                    (_deadlines ??= [])[value] = DeadlineOf(operation);
+                }
+
                 Add(new KvKey(operation.Key.ToArray()), value, baggage);
             }
             else if (operation.Tag is CommitTag.Delete or CommitTag.DeleteIfRevision)
@@ -134,6 +148,17 @@ internal sealed class WriteIndex
                 Add(new KvKey(operation.Key.ToArray()), null, baggage);
             }
         }
+    }
+
+    private long DeadlineOf(in CommitOperation put)
+    {
+        if (put.Tag == CommitTag.PutUntil)
+        {
+            return put.DeadlineMs;
+        }
+
+        var nowMs = _call.App!.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        return nowMs + Math.Min(put.DeadlineMs, long.MaxValue - nowMs);
     }
 
     private void Add(KvKey key, byte[]? value, Baggage? baggage)
