@@ -187,7 +187,7 @@ public sealed class PauseTests
                 );
         }
 
-        var query = new WaitingQuery("shop/send") { Key = "small" };
+        var query = new WaitingQuery("shop/send") { Key = "small", Limit = 100 };
         var first = await host.Flow.ListWaitingAsync(query);
         var second = await host.Flow.ListWaitingAsync(query with { After = first.Next });
         await host.Invoke("shop/send", "call");

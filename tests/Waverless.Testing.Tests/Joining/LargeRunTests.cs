@@ -217,9 +217,10 @@ public sealed class LargeRunTests
         }
 
         await host.RunUntilIdleAsync();
-        var (first, next) = await jobs.ListAsync();
-        var (second, end) = await jobs.ListAsync(new() { After = next });
+        var (first, next) = await jobs.ListAsync(new() { Limit = 100 });
+        var (second, end) = await jobs.ListAsync(new() { Limit = 100, After = next });
 
+        await Assert.ThrowsAsync<InvalidOperationException>(async () => await jobs.ListAsync());
         Assert.Equal((8, 1, null), (first.Count, second.Count, end));
         Assert.All(first.Concat(second), job => Assert.Equal(Bytes, job.Result?.Body.Length));
     }

@@ -57,7 +57,8 @@ internal sealed class DeclaredKeys
     /// <param name="owner">The app of the key. Null for the function's own app.</param>
     public string? FindMissedScan(ReadOnlySpan<byte> key, DeployedFunction function, string? owner)
     {
-        if (IsDeclared(LocalOf(key)))
+        // An app hides the keys that it does not share, unless they were meant for a trigger.
+        if (IsDeclared(LocalOf(key)) || (owner is not null && FindMissed(_triggers, key) is null))
         {
             return null;
         }
@@ -73,7 +74,7 @@ internal sealed class DeclaredKeys
         }
 
         // Only trusted code may learn a key that it cannot read.
-        var name = function.App.Manifest.IsManaged
+        var name = function.App.Manifest.IsManaged && owner is null
             ? $"the key {KeyText.Format(LocalOf(key))}"
             : "a key";
         return $"The scan of '{function.Address}' would omit {name}, which resembles '{pattern}' and matches "
