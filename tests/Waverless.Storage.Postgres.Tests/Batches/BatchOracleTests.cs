@@ -47,6 +47,7 @@ public sealed class BatchOracleTests
     [FullRunTheory]
     [InlineData(true)]
     [InlineData(false)]
+    [ExpectsLog(LogId.EventParked)]
     public async Task A_batch_leaves_the_keys_rows_messages_and_dead_letters_of_single_runs(
         bool hasMiddleware
     )

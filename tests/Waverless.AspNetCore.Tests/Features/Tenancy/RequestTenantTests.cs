@@ -38,6 +38,18 @@ public sealed class RequestTenantTests
     }
 
     [FullRunFact]
+    public async Task A_tenant_is_listed_after_a_request_to_an_endpoint_of_the_host()
+    {
+        await using var node = await StartAsync("claim");
+
+        await GetAsync(node, "/own", "a.b");
+
+        using var across = TenantScope.BeginAcross();
+        var tenants = node.Services.GetRequiredService<ITenants>();
+        await Eventually.HoldsAsync(async () => await tenants.ListAsync(Ct) is ["a.b"]);
+    }
+
+    [FullRunFact]
     public async Task A_request_cannot_name_another_tenant()
     {
         await using var node = await StartAsync("claim");

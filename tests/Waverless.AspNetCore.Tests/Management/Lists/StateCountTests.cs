@@ -63,6 +63,58 @@ public sealed class StateCountTests
         Assert.Contains("shop/pay are stuck (1)", finding.GetProperty("found").GetString());
     }
 
+    [Fact]
+    [ExpectsLog(
+        LogId.FunctionThrew,
+        LogId.EventFailed,
+        LogId.DeadLetter,
+        LogId.EventParked,
+        LogId.WorkflowFailed
+    )]
+    public async Task Undone_work_is_counted_in_the_overview_and_in_doctor()
+    {
+        static Task Fail() => throw new StepFailedException("down");
+        await using var node = await WebNode.StartAsync(waverless =>
+            waverless
+                .AddFunction("shop/mail", Fail, f => f.OnMessage().Retry(attempts: 1))
+                .AddWorkflow(
+                    "shop/pay",
+                    async (WorkflowContext flow, string card) =>
+                    {
+                        await flow.Compensable(
+                            () => flow.Step("pay", () => Task.CompletedTask),
+                            () => flow.Step("refund", () => Fail())
+                        );
+                        await flow.Step("ship", () => Fail());
+                    }
+                )
+        );
+        var jobs = node.Services.GetRequiredService<IJobs>();
+        var workflows = node.Services.GetRequiredService<IWorkflows>();
+        await jobs.WaitAsync(await jobs.EnqueueAsync("shop/mail"));
+        await jobs.WaitAsync(
+            await jobs.EnqueueAsync("shop/mail", default, new() { OrderingKey = "k" })
+        );
+        await workflows.WaitAsync("shop/pay", await workflows.StartAsync("shop/pay", "card"));
+
+        string[] expected = ["dead_letters 1", "parked 1", "workflow_compensation_failed 1"];
+        await Eventually.HoldsAsync(async () =>
+            (await GetAsync(node, "overview"))
+                .GetProperty("attention")
+                .EnumerateArray()
+                .Where(alert => alert.TryGetProperty("count", out _))
+                .Select(alert => $"{alert.GetProperty("code")} {alert.GetProperty("count")}")
+                .ToHashSet()
+                .IsSupersetOf(expected)
+        );
+        var checks = (await GetAsync(node, "doctor")).GetProperty("checks").EnumerateArray();
+        var found = string.Join(" ", checks.Select(check => check.GetProperty("found")));
+        Assert.Contains("Dead letters: 1 (1 in shop)", found);
+        Assert.Contains("behind a failed event: 1 (1 in shop/mail)", found);
+        Assert.Contains("shop/pay have a failed compensation", found);
+        Assert.Equal("Degraded", await node.Client.GetStringAsync("/health/ready"));
+    }
+
     [Theory]
     [InlineData("id=order-1", "order-12 order-1")]
     [InlineData("id=order-1&function=shop/pay", "order-12 order-1")]

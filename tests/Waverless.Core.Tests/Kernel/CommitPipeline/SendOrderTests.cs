@@ -224,6 +224,42 @@ public sealed class SendOrderTests
         });
     }
 
+    [FullRunFact]
+    [ExpectsLog(Faults.Peers | Faults.Store)]
+    public void An_event_on_a_third_node_waits_while_the_node_of_the_receiver_is_down()
+    {
+        var sim = new ClusterSim(nodes: 4);
+        AddApps(sim.App);
+        var runs = 0;
+        var others = Enumerable.Range(0, 8).Select(number => $"other{number}").ToList();
+        foreach (var name in others)
+        {
+            sim.App(name).Function("count", f => f.OnMessage(), _ => Task.FromResult(++runs));
+        }
+
+        sim.Run(async () =>
+        {
+            await sim.ConvergedAsync();
+            var node = sim.Nodes[sim.OwnerOf("from")];
+            var app = _received.Keys.First(name => sim.OwnerOf(name) != node.Id);
+            var owner = sim.OwnerOf(app);
+            var other = others.First(name =>
+                sim.OwnerOf(name) != owner && sim.OwnerOf(name) != node.Id
+            );
+            sim.Crash(owner, silently: true);
+            await sim.Loop.DelayAsync(30);
+
+            var batch = Indirect(app, 0).Enqueue($"{other}/count", "1"u8);
+            await node.On(async () => await node.Store("from").CommitAsync(batch));
+            await sim.Loop.DelayAsync(60);
+            Assert.Equal(0, runs);
+
+            await sim.BootAsync(owner);
+            await sim.UntilAsync(() => runs == 1);
+            await sim.UntilAsync(() => _received[app] is [0]);
+        });
+    }
+
     // A batch without keys commits in the partition of its receiver.
     private static KvBatch Direct(string app, int number) =>
         new KvBatch().Enqueue($"{app}/take", Encoding.UTF8.GetBytes($"{number}"), Ordered);
