@@ -228,7 +228,7 @@ internal sealed class EventSettlement(
     /// <summary>Returns whether an event is a message whose sender has named an ordering key.</summary>
     /// <remarks>The node also gives such keys to receivers, merged messages and its own functions.</remarks>
     private bool MustKeepOrder(FunctionLane lane, EventRecord record) =>
-        SendOrder.IsOrdered(record)
+        record.IsOrderedMessage
         && !record.Has(EventTraits.Addressed | EventTraits.Merged)
         // Without a partition key, equal ordering keys can belong to different tenants.
         && !UnreadableKeys.LacksKey(record)

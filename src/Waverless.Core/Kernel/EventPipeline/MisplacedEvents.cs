@@ -68,10 +68,7 @@ internal static class MisplacedEvents
             );
             if (result.IsCommitted || result.FailedCondition == 0)
             {
-                if (
-                    SendOrder.IsOrdered(pending.Record)
-                    && !pending.Record.Has(EventTraits.Addressed)
-                )
+                if (pending.Record.IsOrderedMessage && !pending.Record.Has(EventTraits.Addressed))
                 {
                     parts.Metrics.Unordered(at.App);
                 }

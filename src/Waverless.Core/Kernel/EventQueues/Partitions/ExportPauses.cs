@@ -9,7 +9,7 @@ namespace Waverless.Events;
 /// <remarks>Running deliveries continue, so an export must check its snapshots.</remarks>
 internal sealed class ExportPauses
 {
-    /// <summary>Ends the pause of a failed export before ordered messages lose their order.</summary>
+    /// <summary>Ends the pause of a failed export before ordered messages count as late.</summary>
     private static readonly TimeSpan Timeout = SendOrder.DeliveryTimeout / 3;
 
     private ImmutableDictionary<string, Pause> _all = ImmutableDictionary<string, Pause>.Empty;

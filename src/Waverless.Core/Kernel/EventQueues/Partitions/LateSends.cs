@@ -148,8 +148,7 @@ internal sealed class LateSends(BackgroundTasks tasks, IStorageEngine engine, IO
     }
 
     private static bool IsOrderedSend(StoredEvent item) =>
-        EventRecord.Decode(item.Record.Span) is { Source: null } record
-        && SendOrder.IsOrdered(record);
+        EventRecord.Decode(item.Record.Span) is { Source: null } record && record.IsOrderedMessage;
 
     private readonly record struct LateSource(ulong Revision, long Since, TimeSpan Patience);
 }

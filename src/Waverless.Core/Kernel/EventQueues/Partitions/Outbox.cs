@@ -81,7 +81,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             }
 
             _tracked = place;
-            if (record.Source is null && SendOrder.IsOrdered(record))
+            if (record.Source is null && record.IsOrderedMessage)
             {
                 parts.Order.Add(source, place, target);
             }

@@ -49,11 +49,6 @@ internal sealed class SendOrder(
     private ITimer? _timer;
     private long? _warnedAt;
 
-    /// <summary>Returns whether an event is an ordered message. Replies have no order.</summary>
-    public static bool IsOrdered(EventRecord record) =>
-        record is { Kind: EventKind.Message, OrderingKey.IsEmpty: false }
-        && !record.Has(EventTraits.Replies);
-
     /// <summary>Returns the error for a reader of a commit whose ordered messages have not arrived.</summary>
     public static StorageException Undelivered(PartitionId source) =>
         new(StorageError.Unavailable, Describe(source));

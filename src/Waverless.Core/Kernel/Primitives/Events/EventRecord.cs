@@ -102,6 +102,10 @@ public sealed record EventRecord
             ? OrderingKey[(OrderingKey.Span.LastIndexOf((byte)EventHeaders.ScopeSeparator) + 1)..]
             : OrderingKey;
 
+    /// <summary>Whether the event is a message that keeps its order. Replies have none.</summary>
+    internal bool IsOrderedMessage =>
+        Kind == EventKind.Message && !OrderingKey.IsEmpty && !Has(EventTraits.Replies);
+
     /// <summary>Partition key of the event. Null if it has none.</summary>
     internal string? PartitionKey { get; init; }
 
