@@ -33,7 +33,7 @@ public sealed class ScriptStore
     public Task DeleteAsync(string key) =>
         new Operation("store.delete").With("key", key).SendAsync();
 
-    /// <summary>Reads the keys with a prefix in order, or a page of them, with their JSON values.</summary>
+    /// <summary>Reads all keys with a prefix, or a page, in order, with their JSON values.</summary>
     public async Task<StorePage<T>> ListAsync<T>(
         string? prefix = null,
         int? limit = null,
@@ -52,7 +52,7 @@ public sealed class ScriptStore
         );
     }
 
-    /// <summary>Reads the keys with a prefix in order, or a page of them, with the bytes of their values.</summary>
+    /// <summary>Reads all keys with a prefix, or a page, in order, with the bytes of their values.</summary>
     public async Task<StorePage<byte[]>> ListBytesAsync(
         string? prefix = null,
         int? limit = null,
@@ -79,7 +79,7 @@ public sealed class ScriptStore
         return new(entries, page.Text("cursor"));
     }
 
-    /// <summary>Reads the keys with a prefix in order, or a page of them, without loading their values.</summary>
+    /// <summary>Reads all keys with a prefix, or a page, in order, without loading their values.</summary>
     /// <returns>The keys, and the argument that reads the next page, which is null after the last.</returns>
     public async Task<(IReadOnlyList<string> Keys, string? Cursor)> ListKeysAsync(
         string? prefix = null,

@@ -66,6 +66,7 @@ public abstract class ComponentNode(bool usesApi, Action<WaverlessOptions>? conf
               brief:
                 http.any: {}
                 limits: {timeout: 50ms}
+                kvs: {"n_{}.hidden": [get]}
             """;
         await Node.DeployAsync("wasi", Zip.App(manifest, TestApps.Wasm("wasi_interfaces")));
     }

@@ -58,13 +58,13 @@ public sealed class UnitOfWorkGuide
         using var shop = new Shop();
         await using var host = await shop.StartAsync(w => w.Services.AddScoped<Sales>());
         var work = host.Services.GetRequiredService<IWaverlessUnitOfWork>();
-        await work.RunAsync(async (ShopDb db) => await db.AddAsync(new Order(1, "tea")));
+        await work.RunAsync((ShopDb db) => db.Add(new Order(1, "tea")).Context.SaveChangesAsync());
 
         await Assert.ThrowsAsync<DbUpdateException>(() =>
             work.RunAsync((Sales sales) => sales.SellAsync(new(1, "tea")))
         );
         await Assert.ThrowsAsync<DbUpdateException>(() =>
-            work.RunAsync(async (ShopDb db) => await db.AddAsync(new Order(1, "tea")))
+            work.RunAsync((ShopDb db) => db.Add(new Order(1, "tea")).Context.SaveChangesAsync())
         );
 
         await host.RunUntilIdleAsync();

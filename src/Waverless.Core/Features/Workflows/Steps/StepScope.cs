@@ -162,7 +162,7 @@ internal sealed class StepScope(
     public ValueTask ConnectAsync(CancellationToken ct) =>
         Services.GetRequiredService<ITransactionScope>().ConnectAsync(ct);
 
-    /// <summary>Checks the step's blobs and contexts, and writes its queued statements, after its code.</summary>
+    /// <summary>After the step's code, checks its blobs and contexts, and writes its statements.</summary>
     public Task<byte[]> SaveAfterAsync(Task<byte[]> code)
     {
         // Most steps that end at once have used no service.

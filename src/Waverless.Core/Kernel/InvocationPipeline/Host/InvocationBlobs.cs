@@ -92,7 +92,7 @@ internal sealed class InvocationBlobs(InvocationRun run, BlobStore blobs)
             ? $"'{run.Call.Address}' has written the blob '{unset}', but has not set it. "
                 + (
                     run.Function.App.Traits.Kind == InstanceKind.Managed
-                        ? "Commit a batch with SetBlob(await writer.CompleteAsync()), or call writer.Discard()."
+                        ? "Commit a batch with SetBlob(await writer.CompleteAsync()), or call Discard()."
                         : "Set the blob, or close it to discard it."
                 )
             : null;
