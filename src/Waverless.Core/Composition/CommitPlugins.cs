@@ -39,7 +39,7 @@ internal static class CommitPlugins
             new JobSends(events.Jobs),
             new StartingEvents(commits),
             new WorkflowSends(commits, events.Starts),
-            new IdempotentSends(parts.Contexts, former),
+            new IdempotentSends(parts.Contexts, former, new(commits, former, parts.Time)),
             parts.Contexts.Tenants is null ? null : new GivenJobIds(commits),
             new UnreadableKeyStage(),
             // Events

@@ -45,6 +45,25 @@ public sealed class SourceTests
         Assert.Equal(["in a", "in b", "other a"], _runs.Order());
     }
 
+    [Fact]
+    [ExpectsLog(LogId.DeadLetter)]
+    public async Task An_id_with_another_body_is_one_dead_letter_and_blocks_nothing()
+    {
+        await using var host = await StartAsync(_ => { });
+
+        foreach (var text in new[] { "first", "other", "other", "first" })
+        {
+            await host.DeliverAsync("in", Text(text) with { Id = "1" });
+        }
+
+        await host.DeliverAsync("in", Text("next") with { Id = "2" });
+        await Eventually.HoldsAsync(() => _runs.Count == 2);
+
+        var letter = Assert.Single((await host.DeadLetters.ListAsync(new())).Letters);
+        Assert.Equal("other"u8, letter.Record.Payload.Span);
+        Assert.Equal(["first", "next"], _runs.Order());
+    }
+
     [Theory]
     [InlineData(null, "x", "is missing")]
     [InlineData(null, "x", "header 'org'")]

@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Flow;
+using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
@@ -66,11 +67,11 @@ internal sealed class LifecycleNode(Sim sim, bool isKeyed)
                     verb == Verb.Signal
                         ? context.RaiseWorkflowEventAsync(Order, target, "go").AsTask()
                     : verb == Verb.Cancel ? context.CancelWorkflowAsync(Order, target).AsTask()
-                    : context.StartWorkflowAsync(Order, label, options).AsTask();
+                    : UnlessTakenAsync(verb, context.StartWorkflowAsync(Order, label, options));
                 Assert.Null((await _node.CallAsync("shop/request")).Error);
                 break;
             case Verb.Start or Verb.Restart:
-                await node.Workflows.StartAsync(Order, label, options);
+                await UnlessTakenAsync(verb, node.Workflows.StartAsync(Order, label, options));
                 break;
             case Verb.Signal or Verb.WinRace:
                 return await node.Workflows.RaiseEventAsync(
@@ -199,4 +200,22 @@ internal sealed class LifecycleNode(Sim sim, bool isKeyed)
 
     private static LimitSettings RateOf(int count) =>
         new() { Rate = new(count, TimeSpan.FromSeconds(1)) };
+
+    // Each start has its own input, so a start whose id is taken is refused. It has no effect either way.
+    private static async Task UnlessTakenAsync(Verb verb, ValueTask<string> start)
+    {
+        try
+        {
+            await start;
+        }
+        catch (Exception refused)
+            when (verb == Verb.Start
+                && refused
+                    is KvWriteException { Result.Rejection: CommitRejection.IdempotencyKeyReused }
+                        or InvocationRefusedException
+                        {
+                            Status: InvocationStatus.IdempotencyKeyReused
+                        }
+            ) { }
+    }
 }

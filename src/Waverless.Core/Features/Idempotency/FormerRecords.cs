@@ -209,13 +209,7 @@ internal sealed class FormerRecords(CommitPipeline commits, TimeSpan retention)
                 var key = new KvKey(IdempotencyScope.OfMessage(message, app, scope));
                 var into = new ArrayBufferWriter<byte>();
                 var read = await commits.Engine.GetAsync(home, key, ReadOptions.System, into, ct);
-
-                // A record from before UseTenants that has no key can belong to any tenant.
-                var isOfAny =
-                    scope is (null, null)
-                    && message.PartitionKey is not null
-                    && commits.Catalog.Apps.GetValueOrDefault(home.App)?.Manifest.Tenancy
-                        is not null;
+                var isOfAny = IsOfAnyTenant(message, home, scope);
                 if (isOfAny && Matches(message, into.WrittenSpan))
                 {
                     return ([], Ambiguous(message.Resolve(app)));
@@ -239,6 +233,12 @@ internal sealed class FormerRecords(CommitPipeline commits, TimeSpan retention)
 
         return (fresh, null);
     }
+
+    /// <summary>Returns whether a place is from before <c>UseTenants</c>, and has no partition key.</summary>
+    public bool IsOfAnyTenant(Message message, PartitionId home, RecordScope scope) =>
+        scope is (null, null)
+        && message.PartitionKey is not null
+        && commits.Catalog.Apps.GetValueOrDefault(home.App)?.Manifest.Tenancy is not null;
 
     private static bool Matches(Message message, ReadOnlySpan<byte> record) =>
         record.Length >= SHA256.HashSizeInBytes
@@ -314,6 +314,6 @@ internal sealed class FormerRecords(CommitPipeline commits, TimeSpan retention)
     }
 
     // The sender of a job needs the id of the earlier job, so the job queue reads its record.
-    private static bool NeedsRead(Message message) =>
+    public static bool NeedsRead(Message message) =>
         message is { Options.IdempotencyKey: not null, Tag: null };
 }

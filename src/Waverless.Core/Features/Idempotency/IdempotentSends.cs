@@ -6,8 +6,9 @@ using Waverless.Tenancy;
 
 namespace Waverless.Invocations.Idempotency;
 
-/// <summary>Drops the messages whose idempotency keys were already used.</summary>
-internal sealed class IdempotentSends(ContextRule contexts, FormerRecords former) : IMessageStage
+/// <summary>Drops the repetitions of messages with idempotency keys, and refuses other payloads.</summary>
+internal sealed class IdempotentSends(ContextRule contexts, FormerRecords former, ReusedKeys reused)
+    : IMessageStage
 {
     /// <summary>Returns a message with the tenant of its idempotency key.</summary>
     public static Message WithTenant(
@@ -46,8 +47,18 @@ internal sealed class IdempotentSends(ContextRule contexts, FormerRecords former
         return bound;
     }
 
-    public bool NeedsLookup(string app, IReadOnlyList<Message> messages) =>
-        former.MayContain(app, messages);
+    public bool NeedsLookup(string app, IReadOnlyList<Message> messages)
+    {
+        for (var index = 0; index < messages.Count; index++)
+        {
+            if (FormerRecords.NeedsRead(messages[index]))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     public async ValueTask<MessageLookup> LookUpAsync(
         string app,
@@ -55,7 +66,13 @@ internal sealed class IdempotentSends(ContextRule contexts, FormerRecords former
         CancellationToken ct
     )
     {
-        var (fresh, error) = await former.WithoutDuplicatesAsync(app, origin.Messages!, ct);
+        var found = await reused.CheckAsync(app, origin, ct);
+        if (found.Refusal is not null || !former.MayContain(app, found.Messages))
+        {
+            return found;
+        }
+
+        var (fresh, error) = await former.WithoutDuplicatesAsync(app, found.Messages, ct);
         return new(
             fresh,
             error is null

@@ -21,7 +21,9 @@ public interface IWorkflows
     /// <exception cref="ArgumentException">
     /// The address, the id or the delay is invalid, or the id belongs to another partition key.
     /// </exception>
-    /// <exception cref="KvWriteException">The store rejected the workflow.</exception>
+    /// <exception cref="KvWriteException">
+    /// The store rejected the workflow, or <c>StartAsync</c> found the id in use with another input.
+    /// </exception>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     ValueTask<string> StartAsync(
         string function,

@@ -157,6 +157,9 @@ public sealed record Workflow
     /// </summary>
     internal long LastStep { get; init; }
 
+    /// <summary>Hash of the input that has taken the id. Null if unknown, as before 2.0.0.</summary>
+    internal ulong? InputHash { get; init; }
+
     /// <summary>Workflow that waits for the result. Null if there is none.</summary>
     internal ReplyAddress? Parent { get; init; }
 

@@ -8,7 +8,8 @@ public sealed record WorkflowOptions
 {
     /// <summary>
     /// Id of the workflow. If there is already a workflow of the same function with this id, no new workflow
-    /// is started. The id also selects the partition of a workflow without a partition key.
+    /// is started, and a start with another input is refused. The id also
+    /// selects the partition of a workflow without a partition key.
     /// </summary>
     /// <value>
     /// At most 200 bytes in UTF-8. Must not contain <c>/</c> or control characters. Default: null,

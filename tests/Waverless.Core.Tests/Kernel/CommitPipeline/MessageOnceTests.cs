@@ -1,3 +1,4 @@
+using Waverless.Events;
 using Waverless.Simulation;
 
 namespace Waverless.Kv.Messages;
@@ -69,12 +70,50 @@ public sealed class MessageOnceTests
             var once = new MessageOptions { IdempotencyKey = "k" };
             await node.Store("app").EnqueueTextAsync("work", "1", once);
             await _sim.DelayAsync(5_000);
-            await node.Store("app").EnqueueTextAsync("work", "2", once);
+            await node.Store("app").EnqueueTextAsync("work", "1", once);
             await _sim.DelayAsync(6_000);
             await node.Store("app").EnqueueTextAsync("work", "3", once);
             await _sim.UntilAsync(() => _received.Count == 2);
 
             Assert.Equal(["1", "3"], _received);
+        });
+    }
+
+    [Theory]
+    [InlineData("app")]
+    [InlineData("other")]
+    [ExpectsLog(LogId.DeadLetter)]
+    public void A_message_that_the_store_skips_for_another_payload_becomes_a_dead_letter(string app)
+    {
+        AddApps();
+
+        _sim.Run(async () =>
+        {
+            // Concurrent senders pass their checks, as these events do.
+            var node = await _sim.BootAsync();
+            var (commit, letters) = (new Commit(), node.Node.DeadLetters);
+            foreach (var payload in new[] { "1"u8.ToArray(), "1"u8.ToArray(), "2"u8.ToArray() })
+            {
+                commit.AddEventOnce(
+                    new("idempotency/m/work/k"u8.ToArray(), 60_000, payload),
+                    app == "app" ? default(PartitionId?) : new PartitionId(app, 0),
+                    "work"u8,
+                    EventState.Ready,
+                    0,
+                    EventPosition.NormalPriority,
+                    new EventRecord { Kind = EventKind.Message, Payload = payload }
+                );
+            }
+
+            await node.Node.Commits.CommitQuietlyAsync(new("app", 0), commit, default);
+            await _sim.DelayAsync(1_000);
+
+            var letter = Assert.Single((await letters.ListAsync(new())).Letters);
+            Assert.Contains("another payload", letter.LastError!.Value.Text);
+            Assert.Equal(["1"], _received);
+            await letters.ReplayAllAsync(new());
+            await _sim.UntilAsync(() => _received.Count == 2);
+            Assert.Equal(["1", "2"], _received);
         });
     }
 

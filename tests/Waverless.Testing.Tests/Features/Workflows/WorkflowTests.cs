@@ -205,7 +205,7 @@ public sealed class WorkflowTests
         );
 
         Assert.Equal("7", await flow.BeginAsync("a", "7"));
-        Assert.Equal("7", await flow.BeginAsync("b", "7"));
+        Assert.Equal("7", await flow.BeginAsync("a", "7"));
 
         Assert.Equal("\"1\"", await flow.ResultAsync("7"));
         Assert.Equal(1, starts);

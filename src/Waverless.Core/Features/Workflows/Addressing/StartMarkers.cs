@@ -8,7 +8,7 @@ namespace Waverless.Workflows;
 
 /// <summary>
 /// Makes a queued start visible by the id of its workflow. The commit that queues the start in the id's
-/// partition also stores its record without the input. The turn that receives the start deletes the record.
+/// partition also stores its record with a hash of the input. The turn that receives the start deletes it.
 /// </summary>
 /// <param name="catalog">Deployed apps.</param>
 /// <param name="retention">Time for which the marker of a termination is kept.</param>
@@ -69,7 +69,10 @@ internal sealed partial class StartMarkers(AppCatalog catalog, TimeSpan retentio
         record = record with
         {
             Key = input.CarriesEvent ? (input with { Type = null }).Encode() : record.Key,
-            Payload = default,
+            Payload =
+                input.Kind == WorkflowInputKind.Start
+                    ? ReusedIds.ToMarker(record.Payload)
+                    : default,
             Source = null,
             Cascade = default,
         };

@@ -48,6 +48,7 @@ internal sealed class WorkflowSends(CommitPipeline commits, StartMarkers starts)
                 || await WorkflowNames.ReadAsync(commits.Engine, commits.Catalog, target, id, ct)
                     is not { HasEnded: true } ended
                 || ended.Key != (message.PartitionKey ?? ended.Key)
+                || ReusedIds.Find(ended, message.Payload) is not null
             )
             {
                 resolved.Add(message with { Target = target });

@@ -64,7 +64,12 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
                 if (!restarts)
                 {
                     // An outage could hold the duplicate until the status has expired.
-                    return id;
+                    return ReusedIds.Find(existing, json) is { } reused
+                        ? throw new InvocationRefusedException(
+                            InvocationStatus.IdempotencyKeyReused,
+                            reused
+                        )
+                        : id;
                 }
             }
 

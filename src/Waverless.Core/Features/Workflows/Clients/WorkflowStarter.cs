@@ -146,6 +146,26 @@ internal sealed class WorkflowStarter(
             }
 
             if (
+                !restarts
+                && mayQueue
+                && existing is not null
+                && ReusedIds.Find(existing, message.Payload) is { } reused
+            )
+            {
+                await markers.CheckAsync(location, existing, ct);
+                return within is null
+                    ? throw new KvWriteException(
+                        CommitResult.Rejected(CommitRejection.IdempotencyKeyReused, reused)
+                    )
+                    : await QueueAsync(
+                        original with
+                        {
+                            Options = original.Options with { Delay = TimeSpan.Zero },
+                        }
+                    );
+            }
+
+            if (
                 restarts
                 && !mayQueue
                 && existing is { HasEnded: false }
@@ -211,7 +231,11 @@ internal sealed class WorkflowStarter(
         var home = run.HomeIn(location.Layout);
         start = start with { Home = home };
         var tagged = WorkTags.In(start.Options.Baggage).Over(sender);
-        run = run with { Context = tagged.Lasting.Named(start.Options.FairnessKey).For(run.Key) };
+        run = run with
+        {
+            Context = tagged.Lasting.Named(start.Options.FairnessKey).For(run.Key),
+            InputHash = ReusedIds.HashOf(start.Payload),
+        };
         List<Message> messages = [start];
         var isDelayed = start.Options.Delay > TimeSpan.Zero;
         var isRestart = run.WaitsFor is [WorkflowRecords.Restarting];

@@ -61,6 +61,11 @@ internal static class WorkflowJson
                 json.WriteNumber("undoneLast", undone.Last);
             }
 
+            if (workflow.InputHash is { } input)
+            {
+                json.WriteNumber("inputHash", input);
+            }
+
             if (workflow.FailedStep is { } failed)
             {
                 json.WriteNumber("failedStep", failed);
@@ -183,6 +188,9 @@ internal static class WorkflowJson
                 IsReserved = Text(json, "start") is not null,
                 HasCrashed = Text(json, "held") is not null,
                 Anchor = Text(json, "anchor"),
+                InputHash = json.TryGetProperty("inputHash", out var input)
+                    ? input.GetUInt64()
+                    : null,
                 FailingStep = Text(json, "failing"),
                 Error = Text(json, "error"),
                 StackTrace = Text(json, "stack"),

@@ -148,6 +148,7 @@ internal sealed class WorkflowLocation(
             {
                 Key = start.PartitionKey,
                 Context = start.Context,
+                InputHash = ReusedIds.OfMarker(start.Payload.Span),
                 Parent = WorkflowInput.Of(start)?.Parent,
             }
             : Status;

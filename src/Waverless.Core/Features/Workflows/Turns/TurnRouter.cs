@@ -304,6 +304,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         )
         {
             await DemandKeyAsync(turn, status);
+            await ReusedIds.DemandInputAsync(turn, status);
         }
 
         if (

@@ -504,6 +504,7 @@ internal sealed class WorkflowLifecycle(
             Key = journal.Status.Key,
             Anchor = journal.Status.Anchor,
             Context = kept.Context,
+            InputHash = ReusedIds.HashOf(start.Input),
         };
         BeginAgain(run, status, start.Input, events, kept.CreatedAt - turn.Now);
         HasEnded = false;

@@ -85,6 +85,7 @@ internal sealed class WorkflowTurn(
                 turn.Input is { IsStart: true, Restarts: false }
                 && turn.Event.Source is null
                 && stored?.Number == turn.Host.EventRevision;
+            await (hasOwnStatus ? default : ReusedIds.DemandInputAsync(turn, status));
             await (hasOwnStatus ? default : TurnRouter.ClearMarkersAsync(turn));
             await EndedStatus.RecordLateStopAsync(turn, status, stored);
             if (
@@ -458,9 +459,10 @@ internal sealed class WorkflowTurn(
         }
 
         var context = lifecycle.StartContext;
-        if (context != journal.Status.Context)
+        var hash = ReusedIds.HashOf(turn.Event.Payload);
+        if (context != journal.Status.Context || hash != journal.Status.InputHash)
         {
-            journal.Status = journal.Status with { Context = context };
+            journal.Status = journal.Status with { Context = context, InputHash = hash };
             journal.IsStatusOutdated = true;
         }
 

@@ -271,8 +271,9 @@ internal sealed class EventQueues(
             {
                 Committed(inbox, revision, ordinal, operation, outbox, commit.IsOfLockout);
             }
-            else if (operation is { Tag: CommitTag.Accept, When: EventCondition.RecordWasAbsent })
+            else if (operation.When == EventCondition.RecordWasAbsent)
             {
+                SkippedEvents.Check(parts, inbox.Id, operation);
                 Dropped(operation);
             }
         }
@@ -353,7 +354,10 @@ internal sealed class EventQueues(
     /// </summary>
     private void Dropped(in CommitOperation operation)
     {
-        if (EventRecord.Decode(operation.Value) is { Source: { } id } record)
+        if (
+            operation.Tag == CommitTag.Accept
+            && EventRecord.Decode(operation.Value) is { Source: { } id } record
+        )
         {
             parts.Cascades.Dropped(record.Cascade, id);
         }

@@ -31,7 +31,8 @@ public sealed record MessageOptions
 
     /// <summary>
     /// Key that prevents duplicates: a second message with the same key from the same app to the
-    /// same function is dropped. The node keeps idempotency keys for 24 hours by default.
+    /// same function is dropped, or refused if its payload differs. The node keeps idempotency keys for
+    /// 24 hours by default.
     /// </summary>
     /// <value>1 to <see cref="MessageLimits.KeyBytesMax"/> bytes in UTF-8. Default: null.</value>
     public string? IdempotencyKey { get; init; }

@@ -62,7 +62,11 @@ internal sealed class OracleWork(
             OracleKind.SendOnce => CommitAsync(
                 operation.Caller == OracleCaller.Host
                     ? new KvBatch { IdempotencyKey = Id }.Enqueue("work", Value)
-                    : new KvBatch().Enqueue(Target, Value, idempotencyKey: Id)
+                    : new KvBatch().Enqueue(
+                        Target,
+                        Encoding.UTF8.GetBytes(operation.Tenant),
+                        idempotencyKey: Id
+                    )
             ),
             OracleKind.ListWaiting => ListWaitingAsync(),
             OracleKind.Poison => CommitAsync(
@@ -250,8 +254,8 @@ internal sealed class OracleWork(
             Delay = operation.Variant < 2 ? Delay : default,
         };
         return await (
-            context?.StartWorkflowAsync(Flow, operation.Value, options)
-            ?? Get<IWorkflows>().StartAsync(Flow, operation.Value, options)
+            context?.StartWorkflowAsync(Flow, operation.Tenant, options)
+            ?? Get<IWorkflows>().StartAsync(Flow, operation.Tenant, options)
         );
     }
 

@@ -1,0 +1,58 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using Waverless.Invocations;
+using Waverless.Serialization;
+
+namespace Waverless.Workflows;
+
+/// <summary>Finds the starts that use the id of a run with another input.</summary>
+/// <remarks>
+/// A restart is not compared, because its sender has declared that an open run keeps the id. That is also
+/// the form in which guests start or raise.
+/// </remarks>
+internal static class ReusedIds
+{
+    public static ulong HashOf(ReadOnlyMemory<byte> input)
+    {
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        SHA256.HashData(ScriptMarks.IdentityOf(input), hash);
+        return BinaryPrimitives.ReadUInt64LittleEndian(hash);
+    }
+
+    /// <summary>Returns the payload of a start's marker, which has the hash in place of the input.</summary>
+    public static byte[] ToMarker(ReadOnlyMemory<byte> input)
+    {
+        var payload = new byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(payload, HashOf(input));
+        return payload;
+    }
+
+    /// <summary>Returns null for the marker of a release before 2.0.0.</summary>
+    public static ulong? OfMarker(ReadOnlySpan<byte> payload) =>
+        payload.Length == sizeof(ulong) ? BinaryPrimitives.ReadUInt64LittleEndian(payload) : null;
+
+    /// <summary>Returns the error for a start with another input than that of a run, or null.</summary>
+    public static string? Find(Workflow run, ReadOnlyMemory<byte> input) =>
+        run.InputHash is { } first && first != HashOf(input)
+            ? $"The workflow '{run.Id}' of '{run.Function}' was already started with another input. Use "
+                + "another id for other work, or TryStartAsync if the first start is to win."
+            : null;
+
+    /// <summary>Makes a queued start a dead letter if another input has taken its id.</summary>
+    public static async ValueTask DemandInputAsync(TurnContext turn, Workflow? status)
+    {
+        // A delayed start can belong to a run that has since been replaced.
+        if (
+            status is null
+            || turn.Input is not { Kind: WorkflowInputKind.Start, Step: 0, Name: "", Type: null }
+            || Find(status, turn.Event.Payload) is not { } error
+        )
+        {
+            return;
+        }
+
+        await TurnRouter.ClearMarkersAsync(turn);
+        await turn.CommitBatchAsync(step: null);
+        throw new InvocationRefusedException(InvocationStatus.PermissionDenied, error);
+    }
+}
