@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.EntityFrameworkCore.Support;
 using Waverless.Functions;
 using Waverless.Invocations;

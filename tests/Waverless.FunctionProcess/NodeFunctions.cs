@@ -82,7 +82,8 @@ internal static class NodeFunctions
     {
         var words = call.Text.Split(' ');
         await call.CommitAsync(new KvBatch().Set(words[0], "written"), ct);
-        return $"status: {words[1]} Why\r\n{(words.Length > 2 ? "waverless-commit: true\n" : "")}\nStatus: 200\n";
+        var commit = words.Length > 2 ? "waverless-commit: true\n" : "";
+        return $"status: {words[1]} Why\r\n{commit}\nStatus: 200\n";
     }
 
     private static async Task CopyAsync(FunctionCall call, CancellationToken ct) =>

@@ -64,9 +64,14 @@ public sealed class CallTests(FunctionsNode shared) : IClassFixture<FunctionsNod
             {
                 Trigger = function == "cgi" ? TriggerKind.Http : TriggerKind.Host,
                 HttpMethod = function == "cgi" ? "POST" : null,
+                HttpPath = $"/tested/{function}",
+                HttpHead = function == "cgi" ? new HttpHead("", []) : null,
             };
 
-            Assert.Equal(answer[..3], $"{(await Node.CallAsync(request)).HttpStatus}");
+            var result = await Node.CallAsync(request);
+
+            Assert.Null(result.Error);
+            Assert.Equal(answer[..3], $"{result.HttpStatus}");
             Assert.Equal(stored, await Node.TextAsync("get", key));
         }
     }

@@ -95,7 +95,7 @@ public sealed class MessageOnceTests
             foreach (var payload in new[] { "1"u8.ToArray(), "1"u8.ToArray(), "2"u8.ToArray() })
             {
                 commit.AddEventOnce(
-                    new("idempotency/m/work/k"u8.ToArray(), 60_000, payload),
+                    new("once"u8.ToArray(), 60_000, payload),
                     app == "app" ? default(PartitionId?) : new PartitionId(app, 0),
                     "work"u8,
                     EventState.Ready,

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Waverless.Invocations;
 
 namespace Waverless.Apps;
 
@@ -77,6 +78,7 @@ internal sealed record AppBoundary
     /// <summary>Returns why the app may not set a response header. Null if it may.</summary>
     public string? RefuseHeader(string name) =>
         Headers.Contains(name)
+        || ResponseHead.IsCommitHeader(name)
         || !Array.Exists(
             RestrictedPrefixes,
             prefix => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
