@@ -115,6 +115,7 @@
     - name: Special topics
       items:
         - { name: "Payloads", href: reference/payloads.md }
+        - { name: "Changed types", href: reference/changed-types.md }
         - { name: "Long work", href: reference/long-work.md }
         - { name: "Repartitioning", href: reference/repartitioning.md }
         - { name: "WASI programs", href: reference/wasi.md }

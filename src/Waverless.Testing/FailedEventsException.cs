@@ -5,16 +5,19 @@ using Waverless.Workflows;
 namespace Waverless.Testing;
 
 /// <summary>
-/// Thrown when events have failed and will not be retried, or when workflows have failed or
-/// need attention. Each failure is reported once, so the test can continue after it has caught the exception.
+/// Thrown when events have failed and will not be retried, when events wait for code that can read them, or
+/// when workflows have failed or need attention.
+/// Each failure is reported once, so the test can continue after it has caught the exception.
 /// </summary>
 public sealed class FailedEventsException : Exception
 {
     internal FailedEventsException(
         IReadOnlyList<DeadLetter> letters,
-        IReadOnlyList<Workflow> workflows
+        IReadOnlyList<Workflow> workflows,
+        IReadOnlyList<string>? waiting = null
     )
-        : base(Describe(letters, workflows)) => (DeadLetters, Workflows) = (letters, workflows);
+        : base(Describe(letters, workflows, waiting ?? [])) =>
+        (DeadLetters, Workflows) = (letters, workflows);
 
     /// <summary>The events that have failed.</summary>
     public IReadOnlyList<DeadLetter> DeadLetters { get; }
@@ -25,7 +28,8 @@ public sealed class FailedEventsException : Exception
 
     private static string Describe(
         IReadOnlyList<DeadLetter> letters,
-        IReadOnlyList<Workflow> workflows
+        IReadOnlyList<Workflow> workflows,
+        IReadOnlyList<string> waiting
     )
     {
         var text = new StringBuilder(
@@ -54,6 +58,12 @@ public sealed class FailedEventsException : Exception
             {
                 text.Append("\n    ").Append(trace.ReplaceLineEndings("\n    "));
             }
+        }
+
+        foreach (var error in waiting)
+        {
+            text.Append(text.Length > 0 ? "\n" : "");
+            text.Append($"An event waits for code that can read its values: {error}");
         }
 
         return text.Append(

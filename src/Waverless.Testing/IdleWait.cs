@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Jobs;
@@ -25,6 +26,7 @@ internal sealed class IdleWait(TestSession session, Node node)
 
     // A parked event that fails again keeps its id.
     private readonly HashSet<(DeadLetterId Id, long FailedMs, int Errors)> _reported = [];
+    private readonly ConcurrentDictionary<EventId, bool> _waiting = [];
 
     private TimeSpan Limit => session.Options.Timeout;
 
@@ -153,9 +155,10 @@ internal sealed class IdleWait(TestSession session, Node node)
         } while (query.After is not null);
 
         var workflows = session.FailedWorkflows.Take();
-        if (failed.Count > 0 || workflows.Count > 0)
+        var waiting = TakeWaitingForCode();
+        if (failed.Count > 0 || workflows.Count > 0 || waiting.Count > 0)
         {
-            throw new FailedEventsException(failed, workflows);
+            throw new FailedEventsException(failed, workflows, waiting);
         }
     }
 
@@ -211,6 +214,26 @@ internal sealed class IdleWait(TestSession session, Node node)
                 + (job?.Error is { } error ? $" Its last error was: {error.TrimEnd('.')}." : ""),
             ct
         );
+
+    /// <summary>Returns the unreported errors of events that wait for code, one per function.</summary>
+    private List<string> TakeWaitingForCode()
+    {
+        var nowMs = session.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var errors = new List<string>();
+        foreach (var queue in node.FunctionQueues.QueuesOf(null))
+        {
+            if (
+                queue.Survey(survey => survey.DescribeProgress(nowMs)).Repeated
+                    is (var id, { Reason.NeedsOtherCode: true } reruns)
+                && _waiting.TryAdd(id, true)
+            )
+            {
+                errors.Add($"{reruns.Error}");
+            }
+        }
+
+        return errors;
+    }
 
     private async ValueTask<T> WaitForEndAsync<T>(
         Func<CancellationToken, ValueTask<T>> wait,

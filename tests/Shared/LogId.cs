@@ -30,6 +30,8 @@ internal static class LogId
     public const int DebounceKeyChanged = 1121;
     public const int EventsSuspected = 1130;
     public const int EventRunsAlone = 1131;
+    public const int EventWaitsForCode = 1140;
+    public const int LeftoverMembers = 1141;
     public const int FunctionOutput = 1200;
     public const int OutdatedNode = 1301;
     public const int FunctionThrew = 1400;

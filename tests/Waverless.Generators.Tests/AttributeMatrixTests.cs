@@ -63,6 +63,7 @@ public sealed class AttributeMatrixTests
             typeof(FunctionsAttribute),
             typeof(FunctionClientAttribute),
             typeof(SensitiveAttribute),
+            typeof(FormerMemberAttribute),
         ])
         .ToDictionary(type => type.Name.Replace("Attribute", "").Replace("`1", "<E>"));
 

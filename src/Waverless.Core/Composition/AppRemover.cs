@@ -216,6 +216,11 @@ internal sealed class AppRemover(
             await node.RuleStore.RemoveAsync(app, node.Stopping);
         }
 
+        if (served.Contains(0))
+        {
+            await node.Parts.Entities.Records!.RemoveAsync(app, confirm);
+        }
+
         var stored = node
             .LocalEngine.Partitions.Where(partition => partition.App == app)
             .Concat(PartitionsOf(app).Take(used))

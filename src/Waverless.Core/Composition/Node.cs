@@ -282,6 +282,7 @@ internal sealed class Node : IAsyncDisposable
             ct
         );
         _node.LocalEngine.As<IRepartitionable>()?.UseKinds(Catalog.Plugins);
+        Parts.Entities.Records!.IsNewStore = Connection is null && Engine.Partitions.Count == 0;
         await Clock.OpenAsync(ct);
         _node.Parts.History?.Open();
         History?.WatchGaps(_node.Tasks);

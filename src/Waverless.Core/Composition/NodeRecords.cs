@@ -1,5 +1,6 @@
 using Waverless.Debouncing;
 using Waverless.Entities.Maintenance;
+using Waverless.Entities.Shapes;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -45,9 +46,16 @@ internal static class NodeRecords
             new BulkKind(),
             .. IdempotencyKinds.Create(),
             new IndexSummary(),
+            new UnownedKind(ShapeRecords.Prefix),
             new TenantVersionCheck(),
         ]);
         CheckPrefixes(plugins.Of<RecordKind>());
+        parts.Entities.Records = new(
+            parts.Engine,
+            node.Catalog,
+            node.Tasks,
+            parts.Loggers.CreateLogger("Waverless.Entities")
+        );
     }
 
     public static Repartitioner CreateLayouts(

@@ -40,6 +40,7 @@ internal static class Names
         "Microsoft.Extensions.DependencyInjection.ActivatorUtilitiesConstructorAttribute";
 
     public const string Job = "Waverless.Jobs.Methods.JobAttribute";
+    public const string FormerMember = "Waverless.Functions.FormerMemberAttribute";
     public const string Client = "Waverless.Functions.FunctionClientAttribute";
 
     public const string JobCall = "global::Waverless.Jobs.Methods.JobCall";

@@ -75,6 +75,7 @@ internal static class SettingsReader
                     }
                 }
         where !attribute.Is(Names.Functions) && !attribute.Is(Names.Client)
+        where !attribute.Is(Names.FormerMember)
         where !attribute.Is(Names.Shares) || source.Find(Names.Functions) is null
         select attribute;
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Cluster;
 using Waverless.Hosting.Cluster;
+using Waverless.Hosting.Entities;
 using Waverless.Hosting.Joining;
 using Waverless.Nodes;
 
@@ -82,6 +83,7 @@ internal sealed class NodeStart(
                 },
                 ct
             );
+            await ShapeCheck.RunAsync(node);
         }
         catch (Exception failure)
         {

@@ -17,6 +17,10 @@ internal sealed class CSharpInstance(PreparedCSharp script, ScriptCall call) : I
 
     public TimeSpan ProcessorTime => _sandbox?.ProcessorTime ?? default;
 
+    private InputTraits Traits =>
+        (call.IsBinary ? InputTraits.IsBinary : InputTraits.None)
+        | (call.IsRequest ? InputTraits.IsRequest : InputTraits.None);
+
     public async ValueTask<ScriptStep> StartAsync()
     {
         _sandbox = await script.Image.OpenAsync(SandboxSettings.Of(call));
@@ -35,10 +39,7 @@ internal sealed class CSharpInstance(PreparedCSharp script, ScriptCall call) : I
     public void Dispose() => _sandbox?.Dispose();
 
     private ScriptStep Start() =>
-        Run(
-            Command.Start,
-            new(call.Export, call.IsBinary ? 1 : 0, Body: _mono.Copy(call.Input.Span))
-        );
+        Run(Command.Start, new(call.Export, (int)Traits, Body: _mono.Copy(call.Input.Span)));
 
     private ScriptStep Resume(int id, ScriptReply reply) =>
         Run(Command.Resume, ToMessage(id, reply));
@@ -109,13 +110,16 @@ internal sealed class CSharpInstance(PreparedCSharp script, ScriptCall call) : I
         ScriptStep.Failed(
             (FailureKind)message.Number switch
             {
-                FailureKind.BadPayload => InvocationStatus.BadPayload,
+                FailureKind.BadPayload or FailureKind.InputMisfit => InvocationStatus.BadPayload,
                 FailureKind.OutOfMemory => InvocationStatus.OutOfMemory,
                 FailureKind.StackExhausted => InvocationStatus.StackExhausted,
                 _ => InvocationStatus.Failed,
             },
             _mono.ReadText(message.Text),
             message.Body.Length > 0 ? _mono.ReadText(message.Body) : null,
-            message.Json.Length > 0 ? _mono.ReadText(message.Json) : null
+            message.Json.Length > 0 ? _mono.ReadText(message.Json) : null,
+            isMisfit: (FailureKind)message.Number
+                is FailureKind.InputMisfit
+                    or FailureKind.ValueMisfit
         );
 }

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Text.Json;
+using Waverless.Serialization;
 
 namespace Waverless.Scripts.Engine;
 
@@ -72,7 +73,7 @@ internal sealed class BoundFunction
     /// <summary>
     /// Converts the payload to the argument. Returns the reason if it does not fit, or null.
     /// </summary>
-    public string? ReadInput(ReadOnlySpan<byte> payload, bool isBinary, out object? input)
+    public string? ReadInput(ReadOnlySpan<byte> payload, InputTraits traits, out object? input)
     {
         input = _default;
         if (_input is null || (payload.IsEmpty && _isOptional))
@@ -80,7 +81,7 @@ internal sealed class BoundFunction
             return null;
         }
 
-        if (isBinary || payload.IsEmpty)
+        if ((traits & InputTraits.IsBinary) != 0 || payload.IsEmpty)
         {
             input = payload.ToArray();
             return _input == typeof(byte[])
@@ -94,16 +95,17 @@ internal sealed class BoundFunction
 
         try
         {
-            input = ScriptJson.Read(payload, _input);
+            var ignores = (traits & InputTraits.IsRequest) != 0 ? Misfit.IgnoreAll : null;
+            input = ScriptJson.CodecOf(_input).Read<object>(payload, ignores);
             return input is null && !_acceptsNull ? Mismatch("it is null.") : null;
         }
-        catch (JsonException failure) when (failure.Message.Contains("System.ValueTuple"))
+        catch (JsonException failure) when (failure.Message.Contains("ValueTuple`"))
         {
             return Mismatch(
                 $"{failure.Message} A tuple has the members item1, item2 and so on. For names, use a record."
             );
         }
-        catch (JsonException failure)
+        catch (JsonException failure) when (failure is not MisfitException)
         {
             return Mismatch(failure.Message);
         }

@@ -43,7 +43,7 @@ internal static unsafe class Entry
                 break;
             case Command.Start:
                 FunctionCall.Current = new(ScriptLoader.Functions[message.Number]);
-                FunctionCall.Current.Start(Host.Read(message.Body), message.Flag != 0);
+                FunctionCall.Current.Start(Host.Read(message.Body), (InputTraits)message.Flag);
                 break;
             case Command.Resume:
                 Scheduler.OnReply(message.Number);

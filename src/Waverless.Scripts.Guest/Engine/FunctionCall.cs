@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Waverless.Serialization;
 
 namespace Waverless.Scripts.Engine;
 
@@ -42,6 +43,7 @@ internal sealed class FunctionCall(BoundFunction function)
         {
             OutOfMemoryException => FailureKind.OutOfMemory,
             InsufficientExecutionStackException => FailureKind.StackExhausted,
+            MisfitException => FailureKind.ValueMisfit,
             _ => FailureKind.Exception,
         };
 
@@ -82,12 +84,22 @@ internal sealed class FunctionCall(BoundFunction function)
         );
     }
 
-    public void Start(ReadOnlySpan<byte> payload, bool isBinary)
+    public void Start(ReadOnlySpan<byte> payload, InputTraits traits)
     {
         ScriptLoader.Initialize();
-        var mismatch =
-            function.ReadInput(payload, isBinary, out var input)
-            ?? function.Validator?.Check(input);
+        object? input;
+        string? mismatch;
+        try
+        {
+            mismatch = function.ReadInput(payload, traits, out input);
+        }
+        catch (MisfitException misfit)
+        {
+            Fail(FailureKind.InputMisfit, misfit.Message);
+            return;
+        }
+
+        mismatch ??= function.Validator?.Check(input);
         if (mismatch is not null)
         {
             Fail(FailureKind.BadPayload, mismatch);

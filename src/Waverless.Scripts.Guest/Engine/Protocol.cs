@@ -34,7 +34,7 @@ internal enum Command
     /// <summary>Binds the methods whose tokens are in the body. The number is the preparation.</summary>
     Prepare,
 
-    /// <summary>Calls the function with the number. The flag is set if the body is not JSON.</summary>
+    /// <summary>Calls the function with the number. The flag has the <see cref="InputTraits"/>.</summary>
     Start,
 
     /// <summary>Delivers the reply to the operation with the number. The flag is set for an error.</summary>
@@ -47,6 +47,21 @@ internal enum FailureKind
     BadPayload,
     OutOfMemory,
     StackExhausted,
+    InputMisfit,
+    ValueMisfit,
+}
+
+/// <summary>Describes the input of <see cref="Command.Start"/>.</summary>
+[Flags]
+internal enum InputTraits
+{
+    None = 0,
+
+    /// <summary>The input is not JSON.</summary>
+    IsBinary = 1,
+
+    /// <summary>The input comes from an HTTP request.</summary>
+    IsRequest = 2,
 }
 
 /// <summary>The work that is done before a script's image is taken.</summary>

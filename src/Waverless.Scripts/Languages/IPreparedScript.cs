@@ -33,4 +33,8 @@ internal readonly record struct ScriptCall(
     Invocation Invocation,
     int OutputBytesMax,
     CancellationToken Cancellation
-);
+)
+{
+    /// <summary>Whether the input comes from an HTTP request.</summary>
+    public bool IsRequest { get; init; }
+}

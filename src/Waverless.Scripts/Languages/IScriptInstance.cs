@@ -49,8 +49,10 @@ internal readonly record struct ScriptStep(
         InvocationStatus status,
         string message,
         string? stack = null,
-        string? code = null
-    ) => new(ScriptState.Failed, default, new(status, message, stack, code));
+        string? code = null,
+        bool isMisfit = false
+    ) =>
+        new(ScriptState.Failed, default, new(status, message, stack, code) { IsMisfit = isMisfit });
 }
 
 /// <summary>The reason why a call has failed. The run loop shortens and masks the texts.</summary>
@@ -66,4 +68,8 @@ internal sealed record ScriptFailure(
     string Message,
     string? Stack,
     string? Code
-);
+)
+{
+    /// <summary>Whether only another version of the script can read its input or another value.</summary>
+    public bool IsMisfit { get; init; }
+}

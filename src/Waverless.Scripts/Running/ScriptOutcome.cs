@@ -2,6 +2,7 @@ using System.Text.Json;
 using Waverless.Binary;
 using Waverless.Diagnostics;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Runtime.Managed;
 using Waverless.Scripts.Languages;
 using Waverless.Serialization;
@@ -39,12 +40,14 @@ internal static class ScriptOutcome
         {
             return InvocationResult.Fail(
                 failure.Status,
-                $"'{call.Address}' rejected its input: {message}"
+                $"'{call.Address}' rejected its input: {message}",
+                failure.IsMisfit ? FailureCode.InputMisfit : FailureCode.None
             );
         }
 
         return InvocationResult.Fail(failure.Status, $"'{call.Address}' failed: {message}") with
         {
+            Code = failure.IsMisfit ? FailureCode.ValueMisfit : FailureCode.None,
             StackTrace =
                 !string.IsNullOrWhiteSpace(failure.Stack)
                     ? $"{message}\n{Shorten(failure.Stack, StackTraces.CharsMax).TrimEnd()}"

@@ -98,6 +98,12 @@ internal sealed class ScriptRun(
                     Runtime.Options.ResultBytesMax,
                     ct
                 )
+                {
+                    IsRequest =
+                        call.Trigger == TriggerKind.Http
+                        || ((item?.Record ?? call.Event)?.Flags & EventFlags.Request)
+                            == EventFlags.Request,
+                }
             );
             result = await RunStepsAsync(instance, operations);
             if (result.IsCompleted && !_isRaw && app.Traits.Script!.IsTyped)

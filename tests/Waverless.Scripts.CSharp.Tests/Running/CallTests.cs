@@ -74,6 +74,7 @@ public sealed class CallTests(RulesFixture rules)
         "[1].count must be between 1 and 9"
     )]
     [InlineData("order", """[{"sku":"old","count":1}]""", "[0]: Sold out.")]
+    [InlineData("order", """[{"sku":"a","amount":1}]""", "[FormerMember(\"amount\", \"Count\")]")]
     public async Task Input_that_does_not_fit_is_a_bad_payload(
         string function,
         string? input,

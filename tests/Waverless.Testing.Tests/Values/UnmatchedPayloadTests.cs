@@ -54,10 +54,20 @@ public sealed partial class UnmatchedPayloadTests : IAsyncLifetime
     {
         ["tuple"] = ("pair", (7, true), "7 True"),
         ["same names"] = ("scan", new { Library = 7, Force = true }, "7 True"),
-        ["some names"] = ("scan", new { Library = 7, Other = 1 }, "7 False"),
+        ["some names"] = ("scan", new { Library = 7 }, "7 False"),
+        ["further names"] = (
+            "scan",
+            new
+            {
+                Library = 7,
+                Force = true,
+                Other = 1,
+            },
+            "7 True"
+        ),
         ["empty object"] = ("scan", new { }, "0 False"),
-        ["dictionary"] = ("scan", new Dictionary<string, int> { ["other"] = 1 }, "0 False"),
-        ["document"] = ("scan", JsonElement.Parse("""{"other":1}"""), "0 False"),
+        ["dictionary"] = ("text", new Dictionary<string, int> { ["other"] = 1 }, "none"),
+        ["document"] = ("text", JsonElement.Parse("""{"other":1}"""), "none"),
         ["omitted null"] = ("text", new Note(1, null), "none"),
         ["receiver without members"] = ("ping", new Scan(7, true), "ping"),
         ["extension data"] = ("open", new Scan(7, true), "2"),
@@ -126,13 +136,13 @@ public sealed partial class UnmatchedPayloadTests : IAsyncLifetime
         Assert.Equal(JobState.Failed, (await RunAsync(function, new { library = 7 })).State);
 
     [Fact]
-    public async Task Bytes_are_not_compared()
+    public async Task Bytes_need_no_member_in_common()
     {
         var job = await Jobs.WaitAsync(
-            await Jobs.EnqueueAsync("a/scan", """{"other":1}"""u8.ToArray())
+            await Jobs.EnqueueAsync("a/text", """{"other":1}"""u8.ToArray())
         );
 
-        Assert.Equal("0 False", job!.Result?.Text);
+        Assert.Equal("none", job!.Result?.Text);
     }
 
     [Fact]

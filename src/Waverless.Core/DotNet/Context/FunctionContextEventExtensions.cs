@@ -89,6 +89,7 @@ public static class FunctionContextEventExtensions
                     item,
                     InvocationResult.Fail(StatusOf(context, failure), failure.Message) with
                     {
+                        Code = InvocationRefusedException.MisfitIn(failure),
                         StackTrace = StackTraces.Of(failure),
                     }
                 );

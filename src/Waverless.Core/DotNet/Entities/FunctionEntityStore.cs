@@ -24,6 +24,8 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
 
     public Gate ChangeLock => context.Gate.SequenceLock;
 
+    public AppEntities? Entities => context.Resources.Environment.Entities?.Of(context.Address.App);
+
     public void CheckKeyKind(KeyPattern entities, string type, string property)
     {
         if (context.Call is not { App: { Manifest.Tenancy: null } app } call)

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Entities;
+using Waverless.Entities.Storing;
 using Waverless.Invocations;
 using Waverless.Kv;
 
@@ -17,7 +18,7 @@ internal sealed record TriggerEntity(
     string Name,
     KeyPattern Pattern,
     bool IsOptional,
-    Func<KvEntry, object?> Decode
+    Func<KvEntry, Predicate<string>?, object?> Decode
 )
 {
     public const string Several = "Several parameters are entities; expected at most one.";
@@ -34,15 +35,20 @@ internal sealed record TriggerEntity(
     /// <summary>Contract of the entity type.</summary>
     public required Func<JsonTypeInfo> Contract { get; init; }
 
+    /// <summary>Compares the type with its record, and returns the rule for leftover members.</summary>
+    private Func<IEntitySource, KvKey, ValueTask<Predicate<string>?>> Check { get; init; } = null!;
+
     public static TriggerEntity Of<T>(bool isOptional)
         where T : class, IEntity<T> =>
         new(
             typeof(T).Name,
             T.Entity.Pattern,
             isOptional,
-            static entry => T.Entity.IsEntity(entry) ? T.Entity.Decode(entry) : null
+            static (entry, isLeftover) =>
+                T.Entity.IsEntity(entry) ? T.Entity.Read(entry, isLeftover) : null
         )
         {
+            Check = static (source, key) => source.CheckAsync<T>(isWrite: false, key),
             Contract = static () => T.Entity.Contract,
             Rule = T.Entity.Partition?.Rule,
             KeyName = T.Entity.Partition?.Property,
@@ -117,9 +123,10 @@ internal sealed record TriggerEntity(
         var own = QualifiedKey.TrySplit(key.Span, out _, out var rest)
             ? new KvKey(rest.ToArray())
             : key;
+        var isLeftover = await Check(new FunctionEntityStore(context), key);
         if (context.Events is [{ Value: { } carried }])
         {
-            return Decode(new KvEntry(own, carried, 0));
+            return Decode(new KvEntry(own, carried, 0), isLeftover);
         }
 
         if (context.Trigger is TriggerKind.KeyDelete or TriggerKind.KeyExpired && !IsOptional)
@@ -136,7 +143,7 @@ internal sealed record TriggerEntity(
 
         // The event of a write lacks its value after an erasure, or if an earlier release has stored it.
         return !isDeletion && await context.GetAsync(key) is { } entry
-            ? Decode(entry with { Key = own })
+            ? Decode(entry with { Key = own }, isLeftover)
             : null;
     }
 

@@ -3,7 +3,9 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.Unicode;
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
@@ -19,8 +21,16 @@ internal static class PayloadJson
     /// </exception>
     public static T? Read<T>(FunctionContext context, JsonTypeInfo<T> type) =>
         WebPayload.IsRequest(context)
-            ? Read(context, type, static (bytes, type) => JsonSerializer.Deserialize(bytes, type))
-            : Read(context, type, static (bytes, type) => ScriptMarks.Read(bytes, type));
+            ? Read(
+                context,
+                type,
+                static (bytes, type, _) => JsonSerializer.Deserialize(bytes, type)
+            )
+            : Read(
+                context,
+                type,
+                static (bytes, type, ignores) => ScriptMarks.Read(bytes, type, ignores)
+            );
 
     /// <summary>Deserializes the payload.</summary>
     /// <exception cref="InvocationRefusedException">
@@ -28,12 +38,16 @@ internal static class PayloadJson
     /// </exception>
     public static object? Read(FunctionContext context, JsonTypeInfo type) =>
         WebPayload.IsRequest(context)
-            ? Read(context, type, static (bytes, type) => JsonSerializer.Deserialize(bytes, type))
+            ? Read(
+                context,
+                type,
+                static (bytes, type, _) => JsonSerializer.Deserialize(bytes, type)
+            )
             : Read(
                 context,
                 type,
-                static (bytes, type) =>
-                    JsonCodec.Of(type).Read<object>(ScriptMarks.Round(bytes, type))
+                static (bytes, type, ignores) =>
+                    JsonCodec.Of(type).Read<object>(ScriptMarks.Round(bytes, type), ignores)
             );
 
     /// <summary>Returns whether a script with declared types has sent the payload.</summary>
@@ -41,10 +55,17 @@ internal static class PayloadJson
         ScriptPeer.Of((context.Host as INodeHost)?.Catalog, context.Call.CalledBy).IsTyped
         || (json.EndsWith(ScriptMarks.Computed) && !WebPayload.IsRequest(context));
 
+    /// <summary>Returns whether a message can come from another system.</summary>
+    public static bool IsFromSource(FunctionContext context) =>
+        context.Resources.Environment.SourceTargets is [_, ..] targets
+        && context.Input.Event is { Kind: EventKind.Message } message
+        && JobTag.Of(message) is null
+        && targets.Select(one => one.Function).Contains(context.Address);
+
     private static T? Read<T, TType>(
         FunctionContext context,
         TType type,
-        Func<ReadOnlySpan<byte>, TType, T?> read
+        Func<ReadOnlySpan<byte>, TType, Predicate<string>?, T?> read
     )
         where TType : JsonTypeInfo
     {
@@ -57,7 +78,7 @@ internal static class PayloadJson
     private static T? Deserialize<T, TType>(
         FunctionContext context,
         TType type,
-        Func<ReadOnlySpan<byte>, TType, T?> read
+        Func<ReadOnlySpan<byte>, TType, Predicate<string>?, T?> read
     )
         where TType : JsonTypeInfo
     {
@@ -89,14 +110,27 @@ internal static class PayloadJson
 
             if (IsFromScript(context, whole))
             {
-                ScriptValues.FromScript(whole, type, out var error);
+                var codec = JsonCodec.Of(type);
+                ScriptValues.FromScript(codec.Rename(whole), type, out var error);
                 if (error is not null)
                 {
-                    throw InvalidPayload(context, type.Type, $"{error.Clause}.");
+                    throw codec.FindMisfit(whole) is { } misfit
+                        ? new MisfitException($"{error.Clause}. {misfit}")
+                        : InvalidPayload(context, type.Type, $"{error.Clause}.");
                 }
             }
 
-            return read(whole.StartsWith(ByteOrderMark) ? whole[3..] : whole, type);
+            return read(
+                whole.StartsWith(ByteOrderMark) ? whole[3..] : whole,
+                type,
+                IsFromSource(context) ? Misfit.IgnoreAll : context.Inputs?.IsParameter
+            );
+        }
+        catch (MisfitException misfit)
+        {
+            throw InvocationRefusedException.OfMisfit(
+                InvalidPayload(context, type.Type, misfit.Message).Message
+            );
         }
         catch (JsonException e)
         {

@@ -115,7 +115,7 @@ internal sealed class PayloadMatch(
             + "member names."
             + (found.Sent.Exists(IsItem) ? " The element names of a tuple are not sent." : "");
 
-        static bool IsItem(string name) => UnmatchedObject.AreAlike(name, "Item1");
+        static bool IsItem(string name) => FormerMember.AreAlike(name, "Item1");
     }
 
     /// <summary>
@@ -130,7 +130,7 @@ internal sealed class PayloadMatch(
         }
 
         var name = json.EnumerateObject().First().Name;
-        var isParameter = textNames().Any(one => UnmatchedObject.AreAlike(one, name));
+        var isParameter = textNames().Any(one => FormerMember.AreAlike(one, name));
         return isParameter && !IsOtherParameter(name)
             ? $"The payload of '{address}' is an object with the member '{name}', but the string "
                 + "parameter of that name would receive the whole JSON. Send the string itself. To receive "
@@ -143,7 +143,7 @@ internal sealed class PayloadMatch(
 
     private bool IsOtherParameter(string member) =>
         inputs.Parameters.Any(one =>
-            !IsPayload(one, inputs) && UnmatchedObject.AreAlike(one.Name, member)
+            !IsPayload(one, inputs) && FormerMember.AreAlike(one.Name, member)
         );
 
     private static string List(List<string> names) =>

@@ -50,7 +50,14 @@ internal sealed record ManagedFunction(
     public Func<JsonSerializerOptions>? Json { get; init; }
 
     public FunctionInputs Inputs =>
-        field ??= new(Endpoint.Parameters, Json, ReadsQuery, IgnoresPayload, () => PayloadMatch);
+        field ??= new(
+            Endpoint.Parameters,
+            Json,
+            ReadsQuery,
+            IgnoresPayload,
+            () => PayloadMatch,
+            () => Method
+        );
 
     public PayloadMatch PayloadMatch => field ??= new(Address, Inputs, Endpoint.Input, TextNames);
 

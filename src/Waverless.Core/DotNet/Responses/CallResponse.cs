@@ -34,7 +34,10 @@ internal static class CallResponse
                 InvocationStatus.Failed,
                 $"The response of '{callee}'{DescribeCaller(caller)} cannot be read as JSON for "
                     + $"{TypeText.Of(type.Type)}: {e.Message}"
-            );
+            )
+            {
+                Code = InvocationRefusedException.MisfitIn(e),
+            };
         }
     }
 

@@ -93,6 +93,11 @@ internal static class InvocationOutcome
         }
 
         var result = ResultOf(environment, context, exception, isHandled, caller);
+        if (InvocationRefusedException.MisfitIn(exception) is not FailureCode.None and var misfit)
+        {
+            result = result with { Code = misfit };
+        }
+
         if (result.Status == InvocationStatus.Conflict || !IsRoutine(result.Status))
         {
             result = FailureMapping.Attach(result, exception, context.Call.Trigger);

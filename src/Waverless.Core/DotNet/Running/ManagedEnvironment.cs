@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Entities.Maintenance;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed.Rules;
 
@@ -28,6 +29,9 @@ internal sealed record ManagedEnvironment(
 
     /// <summary>The functions that receive messages from other systems.</summary>
     public SourceTarget[] SourceTargets { get; init; } = [];
+
+    /// <summary>The entity types of the apps. Null without a host.</summary>
+    public EntityCatalog? Entities { get; init; }
 
     /// <summary>Hides the <c>TransactionScope</c> of a local caller. Null if the host has no SQL.</summary>
     public AmbientSuppression? LeaveAmbient { get; init; }

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Entities.Maintenance;
 
 namespace Waverless.Runtime.Managed;
 
@@ -44,6 +45,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
             Results = services.GetService<HostResults>() ?? new HostResults(),
             Contexts = services.GetService<Invocations.ContextRule>() ?? new(),
             SourceTargets = [.. services.GetService<IEnumerable<SourceTarget>>() ?? []],
+            Entities = services.GetService<EntityCatalog>(),
             HasClients = _knownServices?.IsService(typeof(Invocations.FunctionCaller)) == true,
             HasTransactions = _knownServices?.IsService(typeof(ITransactionScope)) == true,
             LeaveAmbient = services.GetService<AmbientSuppression>(),

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
 
@@ -23,13 +24,15 @@ public static class EntityMigration
         ArgumentNullException.ThrowIfNull(convert);
         return new EntityMigration<T>(
             1 + (TOld.Migration?.Version ?? EntityVersion.First),
-            entry => convert(TOld.Entity.Decode(entry))
+            (entry, isLeftover) => convert(TOld.Entity.Read(entry, isLeftover))
         )
         {
             FindEarlierIndex = static properties =>
                 TOld.Entity.Indexes.FirstOrDefault(index =>
                     index.Properties.SequenceEqual(properties)
                 )?.Name,
+            Earlier = EntityKind<TOld>.Instance,
+            KeepUnknown = static (stored, json) => TOld.Entity.KeepUnknown(stored, json),
             EarlierIndexNames = static () => TOld.Entity.AllIndexNames,
             FindMismatch = static entry => TOld.Entity.FindMismatch(entry),
         };
@@ -44,7 +47,7 @@ public static class EntityMigration
 public sealed class EntityMigration<T>
     where T : class, IEntity<T>
 {
-    internal EntityMigration(int version, Func<KvEntry, T> convert) =>
+    internal EntityMigration(int version, Func<KvEntry, Predicate<string>?, T> convert) =>
         (Version, Convert) = (version, convert);
 
     /// <summary>
@@ -53,7 +56,13 @@ public sealed class EntityMigration<T>
     public int Version { get; }
 
     /// <summary>Converts an entity of any earlier version.</summary>
-    internal Func<KvEntry, T> Convert { get; }
+    internal Func<KvEntry, Predicate<string>?, T> Convert { get; }
+
+    /// <summary>The type that the migration converts.</summary>
+    internal EntityKind? Earlier { get; init; }
+
+    /// <inheritdoc cref="EntityType{T}.KeepUnknown"/>
+    internal Func<KvEntry, byte[], byte[]> KeepUnknown { get; init; } = static (_, json) => json;
 
     /// <inheritdoc cref="EntityType{T}.FindMismatch"/>
     internal Func<KvEntry, string?> FindMismatch { get; init; } = static _ => null;

@@ -101,7 +101,7 @@ public sealed class EntityQuery<T>
                 }
                 else
                 {
-                    items.Add(T.Entity.Decode(entry));
+                    items.Add(scan.Read(entry));
                 }
             }
         }
@@ -136,7 +136,7 @@ public sealed class EntityQuery<T>
                     return new EntitySlice<T>(items, Base64Url.EncodeToString(last.Span));
                 }
 
-                items.Add(T.Entity.Decode(entry));
+                items.Add(scan.Read(entry));
                 last = entry.Key;
             }
         }
@@ -179,7 +179,7 @@ public sealed class EntityQuery<T>
         {
             foreach (var entry in entries)
             {
-                yield return T.Entity.Decode(entry);
+                yield return scan.Read(entry);
                 CallerContext.Leave();
             }
         }

@@ -113,6 +113,8 @@ public sealed class EntityType<T>
 
     internal JsonTypeInfo<T> Contract => _json;
 
+    internal ValueShape? Shape => Codec.Shape;
+
     private EntityCodec<T> Codec => field ??= new EntityCodec<T>(_json, GetOnly);
 
     /// <summary>
@@ -136,7 +138,11 @@ public sealed class EntityType<T>
 
         try
         {
-            return KeyOf(Decode(entry)) == entry.Key;
+            return KeyOf(Decode(entry)) == entry.Key
+                || (
+                    !KeyOwnership.CanBeForeign(Pattern, entry.Key.Span)
+                    && KeyOf(Read(entry, null)) == entry.Key
+                );
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -202,17 +208,40 @@ public sealed class EntityType<T>
     internal string? FindMismatch(KvEntry entry) =>
         EntityVersion.Of(entry.Value.Span) < Version
             ? T.Migration!.FindMismatch(entry)
-            : Codec.FindMismatch(
-                Version == EntityVersion.First
-                    ? entry.Value.Span
-                    : EntityVersion.Remove(entry.Value.Span)
+            : Codec.FindMismatch(EntityVersion.Without(entry.Value.Span));
+
+    /// <summary>Returns new JSON with the members of the stored entity that its type does not have.</summary>
+    /// <exception cref="JsonException">The members have no place in the new JSON.</exception>
+    internal byte[] KeepUnknown(in KvEntry stored, byte[] json)
+    {
+        if (EntityVersion.Of(stored.Value.Span) < Version)
+        {
+            return T.Migration!.KeepUnknown(stored, json);
+        }
+
+        try
+        {
+            return Codec.KeepUnknown(EntityVersion.Without(stored.Value.Span), json);
+        }
+        catch (MisfitException misfit)
+        {
+            throw new MisfitException(
+                $"The {typeof(T).Name} '{stored.Key}' was not saved. {misfit.Message}"
             );
+        }
+    }
+
+    /// <summary>Reads an entity to find its key or its index entries, even if members are missing.</summary>
+    /// <inheritdoc cref="Read" path="/exception"/>
+    internal T Decode(in KvEntry entry) => Read(entry, Misfit.IgnoreAll);
 
     /// <summary>Reads an entity, and converts it if an earlier version of the program wrote it.</summary>
+    /// <param name="entry">The stored entity.</param>
+    /// <param name="isLeftover">Accepts an unknown member beside a missing one. Null accepts none.</param>
     /// <exception cref="JsonException">
     /// The value is not JSON of this type, or was written by a later version of the program.
     /// </exception>
-    internal T Decode(in KvEntry entry)
+    internal T Read(in KvEntry entry, Predicate<string>? isLeftover)
     {
         var version = EntityVersion.Of(entry.Value.Span);
         if (version > Version)
@@ -226,14 +255,19 @@ public sealed class EntityType<T>
 
         if (version < Version)
         {
-            return T.Migration!.Convert(entry);
+            return T.Migration!.Convert(entry, isLeftover);
         }
 
         T? entity;
         try
         {
-            var json = entry.Value.Span;
-            entity = Codec.Read(version == EntityVersion.First ? json : EntityVersion.Remove(json));
+            entity = Codec.Read(EntityVersion.Without(entry.Value.Span), isLeftover);
+        }
+        catch (MisfitException misfit)
+        {
+            throw new MisfitException(
+                $"The key '{entry.Key}' does not fit {typeof(T).Name}. {misfit.Message}"
+            );
         }
         catch (JsonException invalid)
         {

@@ -206,11 +206,12 @@ public sealed class WorkflowContext
         JsonTypeInfo<TOut> outputType
     )
     {
+        this.DemandNumbers(outputType);
         var json = Serializer;
         var result = await TurnScheduler.ContinueInline(
             Turn.Call(function, json.Write(input, inputType), new(input, inputType), outputType)
         );
-        return json.ReadResponse(result, outputType);
+        return this.ReadCall(function, result, outputType);
     }
 
     /// <inheritdoc cref="Call(string, ReadOnlyMemory{byte})"/>
@@ -233,11 +234,11 @@ public sealed class WorkflowContext
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
     public async Task<TOut?> Call<TOut>(string function, object? input)
     {
-        var json = Serializer;
+        this.DemandNumbers(WebJson.TypeOf<TOut>());
         var result = await TurnScheduler.ContinueInline(
             Turn.CallUntyped(function, input, WebJson.TypeOf<TOut>())
         );
-        return json.ReadResponse(result, WebJson.TypeOf<TOut>());
+        return this.ReadCall(function, result, WebJson.TypeOf<TOut>());
     }
 
     /// <summary>
@@ -349,6 +350,7 @@ public sealed class WorkflowContext
     )
     {
         ArgumentNullException.ThrowIfNull(type);
+        this.DemandNumbers(type);
         var (received, json) = (default(T), Serializer);
         var raised = await TurnScheduler.ContinueInline(
             Turn.Run.Cancellable(() => Turn.BeginWait(name, timeout, Receive), ct)
@@ -483,6 +485,7 @@ public sealed class WorkflowContext
     )
     {
         ArgumentNullException.ThrowIfNull(run);
+        this.DemandNumbers(type);
         var json = Serializer;
         var ended = await TurnScheduler.ContinueInline(
             Turn.BeginStep(
@@ -492,6 +495,6 @@ public sealed class WorkflowContext
                 options
             )
         );
-        return ended!.Step == 0 ? default! : json.Read(ended.Data.Span, type);
+        return ended!.Step == 0 ? default! : this.ReadStep(name, ended.Data, type);
     }
 }

@@ -398,6 +398,11 @@ internal sealed class EventSettlement(
         }
 
         parts.Cascades.Responded(pending.Record.Cascade, result);
+        if (RerunReason.OfMisfit(result.Code) is { } misfit)
+        {
+            return WaitForCodeAsync(lane, pending, misfit, result);
+        }
+
         var attempts = pending.Record.Attempt + 1;
         Log.EventFailed(
             parts.Logger,
@@ -443,6 +448,28 @@ internal sealed class EventSettlement(
         return GiveUpAsync(lane, pending, function, error, text, stackTrace);
     }
 
+    /// <summary>Keeps an event without using an attempt, and lets its owner show the error.</summary>
+    private ValueTask WaitForCodeAsync(
+        FunctionLane lane,
+        PendingEvent pending,
+        RerunReason reason,
+        in InvocationResult result
+    )
+    {
+        var earlier = pending.Reruns?.Reason == reason ? pending.Reruns.Count : 0;
+        if (earlier == 0)
+        {
+            Log.WaitsForCode(parts.Logger, lane.Address, pending.Id, result.Error);
+        }
+
+        parts.Metrics.Rerun(lane.Address, reason.Name);
+        var reruns = new Reruns(earlier + 1, reason, result.Error, parts.NowMs);
+        var record = pending.Record.WithLastError($"{result.Status}: {result.Error}");
+
+        // Only this node waits for the delay, so that a host with other code runs the event at once.
+        return RescheduleAsync(lane, pending, parts.NowMs, record, reruns);
+    }
+
     private ValueTask ParkAsync(
         FunctionLane lane,
         PendingEvent pending,
@@ -461,18 +488,23 @@ internal sealed class EventSettlement(
         FunctionLane lane,
         PendingEvent pending,
         long dueMs,
-        EventRecord record
+        EventRecord record,
+        Reruns? reruns = null
     )
     {
         var commit = new Commit { Ownership = lane.Partition.Ownership };
         Failpoints.Hit(Failpoint.RetryDecided);
 
-        // A parked event leaves its cascade, so that no caller waits for an operator.
+        // The event leaves its cascade, so that no caller waits for an operator.
         var isParked = (record.Flags & EventFlags.Parked) != 0;
-        var stored = isParked ? record with { Cascade = default } : record;
+        var needsOperator = isParked || reruns is not null;
+        var stored = needsOperator ? record with { Cascade = default } : record;
         commit.Reschedule(lane.Utf8Function, pending.State, pending.Position, dueMs, stored);
         var owner = owners.OfOutcome(pending);
-        owner?.Retry(new(commit, lane, pending), record, dueMs);
+        var nextMs = reruns is null
+            ? dueMs
+            : dueMs + (long)retries.GetDelay(reruns).TotalMilliseconds;
+        owner?.Retry(new(commit, lane, pending), record, nextMs);
         if (isParked)
         {
             var id = DeadLetterId.Of(lane.Partition.Id, lane.Function, pending.Position);
@@ -482,7 +514,7 @@ internal sealed class EventSettlement(
         }
 
         commit.MayUseReserve = isParked;
-        if (!await CommitAsync(lane, pending, commit, isParked ? 0 : dueMs))
+        if (!await CommitAsync(lane, pending, commit, isParked ? 0 : nextMs))
         {
             return;
         }
@@ -494,9 +526,10 @@ internal sealed class EventSettlement(
             OrderingKey = pending.OrderingKey,
             HoldsKey = pending.HoldsKey,
             Progress = pending.Progress,
+            Reruns = reruns,
         };
-        lane.Postpone(pending, later, dueMs);
-        if (isParked)
+        lane.Postpone(pending, later, nextMs);
+        if (needsOperator)
         {
             parts.Cascades.Ended(record.Cascade, pending.Id, failed: true);
         }

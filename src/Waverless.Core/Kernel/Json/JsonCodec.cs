@@ -17,6 +17,8 @@ internal sealed class JsonCodec
     private static readonly ConditionalWeakTable<JsonSerializerOptions, WholeContract> Contracts =
     [];
 
+    private static readonly ConditionalWeakTable<JsonTypeInfo, ValueShape?> DialectShapes = [];
+
     private readonly JsonTypeInfo _declared;
     private readonly bool _isStored;
     private readonly bool _checksSubtypes;
@@ -30,6 +32,7 @@ internal sealed class JsonCodec
     private readonly NestedDefaults? _nested;
     private readonly JsonDialect[] _dialects = [];
     private readonly Lazy<JsonTypeInfo?> _base;
+    private readonly Lazy<ValueShape?> _shape;
 
     private JsonCodec(
         JsonTypeInfo declared,
@@ -42,6 +45,7 @@ internal sealed class JsonCodec
         _canBeStale = canBeStale;
         (_declared, Contract, _isStored) = (declared, declared, isStored);
         _base = new(() => PolymorphicBase.Find(declared), LazyThreadSafetyMode.PublicationOnly);
+        _shape = new(() => ValueShape.Of(Contract), LazyThreadSafetyMode.PublicationOnly);
         if (isWhole || declared.Options.TypeInfoResolver is null)
         {
             _canLoseState =
@@ -114,6 +118,9 @@ internal sealed class JsonCodec
     /// <summary>The contract with which values are written.</summary>
     public JsonTypeInfo Contract { get; }
 
+    /// <summary>The members that the codec reads. Null if a value contains no object and no enum.</summary>
+    public ValueShape? Shape => _shape.Value;
+
     /// <summary>Whether the codec reads members that the declared contract skips.</summary>
     public bool HasAddedMembers { get; }
 
@@ -150,8 +157,15 @@ internal sealed class JsonCodec
         Cached(type).WritePayload(value, isDeclared: true, losses);
 
     /// <summary>Deserializes a value.</summary>
-    public static T? Read<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> type) =>
-        Cached(type).Read<T>(json);
+    /// <param name="json">The JSON.</param>
+    /// <param name="type">Contract of the value.</param>
+    /// <param name="ignores">Accepts an unknown member by its path. Null accepts none.</param>
+    /// <exception cref="MisfitException">The JSON has an unknown member, and lacks a needed one.</exception>
+    public static T? Read<T>(
+        ReadOnlySpan<byte> json,
+        JsonTypeInfo<T> type,
+        Predicate<string>? ignores = null
+    ) => Cached(type).Read<T>(json, ignores);
 
     /// <inheritdoc cref="WritePayload{T}(T, JsonTypeInfo{T}, LossPolicy)"/>
     /// <param name="value">The value.</param>
@@ -222,10 +236,39 @@ internal sealed class JsonCodec
     public JsonTypeInfo ContractFor(ReadOnlySpan<byte> json) =>
         JsonDialect.Choose(_dialects, json) ?? Contract;
 
-    /// <inheritdoc cref="Read{T}(ReadOnlySpan{byte}, JsonTypeInfo{T})"/>
-    public T? Read<T>(ReadOnlySpan<byte> json)
+    /// <summary>Returns the shape whose names the JSON has.</summary>
+    public ValueShape? ShapeFor(ReadOnlySpan<byte> json) => ShapeOf(ContractFor(json));
+
+    /// <summary>Returns JSON with the current names of its members, whether or not it fits.</summary>
+    public ReadOnlySpan<byte> Rename(ReadOnlySpan<byte> json) =>
+        Misfit.Fit(json, ShapeFor(json), Misfit.IgnoreAll);
+
+    /// <summary>Returns why JSON does not fit the type. Null if it fits, or is invalid.</summary>
+    public string? FindMisfit(ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            _ = Misfit.Fit(json, ShapeFor(json), null);
+            return null;
+        }
+        catch (MisfitException misfit)
+        {
+            return misfit.Message;
+        }
+    }
+
+    /// <inheritdoc cref="Read{T}(ReadOnlySpan{byte}, JsonTypeInfo{T}, Predicate{string})"/>
+    public T? Read<T>(ReadOnlySpan<byte> json, Predicate<string>? ignores = null)
     {
         var contract = ContractFor(json);
+        return ReadFitting<T>(Misfit.Fit(json, ShapeOf(contract), ignores), contract);
+    }
+
+    private ValueShape? ShapeOf(JsonTypeInfo contract) =>
+        contract == Contract ? Shape : DialectShapes.GetOrAdd(contract, ValueShape.Of);
+
+    private T? ReadFitting<T>(ReadOnlySpan<byte> json, JsonTypeInfo contract)
+    {
         T? value;
         try
         {
@@ -260,7 +303,7 @@ internal sealed class JsonCodec
         }
 
         return contract == Contract && _nested?.Complete(value, json) is { } completed
-            ? Read<T>(completed)
+            ? ReadFitting<T>(completed, contract)
             : value;
     }
 
@@ -403,7 +446,7 @@ internal sealed class JsonCodec
         using var stale = _canBeStale && losses.IncludesStale ? new StaleMemberScope() : null;
         try
         {
-            var copy = Read<T>(json);
+            var copy = ReadFitting<T>(json, ContractFor(json));
             isRead = true;
             restored = Serialize(copy, out ofCopy);
         }

@@ -51,13 +51,6 @@ internal sealed record UnmatchedObject(string Path, List<string> Sent, JsonTypeI
             FindIn(part, writer, name, ContractOf(reader, type), path + "[]");
     }
 
-    /// <summary>Returns whether two names are the same in a built-in naming policy.</summary>
-    public static bool AreAlike(string? left, string? right) =>
-        string.Equals(Letters(left), Letters(right), StringComparison.OrdinalIgnoreCase);
-
-    private static string? Letters(string? name) =>
-        name?.Replace("_", "", StringComparison.Ordinal).Replace("-", "", StringComparison.Ordinal);
-
     private static UnmatchedObject? FindInObject(
         JsonElement json,
         JsonTypeInfo? writer,
@@ -95,6 +88,7 @@ internal sealed record UnmatchedObject(string Path, List<string> Sent, JsonTypeI
 
         // These are discriminators and the ids of preserved references.
         skipped.RemoveAll(name => name.StartsWith('$'));
+        hasMatch = hasMatch || (skipped.Count > 0 && HasFormerName(skipped, type));
         return hasMatch || skipped.Count == 0 || members.Count == 0 || MayMatch()
             ? null
             : new(path.TrimStart('.'), skipped, type);
@@ -107,10 +101,17 @@ internal sealed record UnmatchedObject(string Path, List<string> Sent, JsonTypeI
                 || writer.Properties.Any(own =>
                     own.Get is not null
                     && !skipped.Contains(own.Name)
-                    && (own.IsExtensionData || members.Exists(one => AreAlike(one.Name, own.Name)))
+                    && (
+                        own.IsExtensionData
+                        || members.Exists(one => FormerMember.AreAlike(one.Name, own.Name))
+                    )
                 )
             );
     }
+
+    private static bool HasFormerName(List<string> names, JsonTypeInfo type) =>
+        FormerMember.Of(type.Type) is var former
+        && names.Exists(name => FormerMember.Find(former, name) is not null);
 
     /// <summary>Searches a part of the value that <paramref name="owner"/> has written.</summary>
     private static UnmatchedObject? FindIn(

@@ -78,6 +78,7 @@ internal sealed class ShapeReader(
         var arguments = WriteCreation(type, constructor, members);
         var fields = all.FindAll(member => member is IFieldSymbol && !IsVisible(member));
         var names = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        var needed = new List<string>();
         foreach (var member in members.Where(member => !IsIgnored(member)))
         {
             var name = MemberAttributes.NameOf(member);
@@ -113,6 +114,18 @@ internal sealed class ShapeReader(
             }
 
             names[name] = member.Name;
+            var parameter = constructor.Parameters.FirstOrDefault(one =>
+                SymbolEqualityComparer.Default.Equals(MemberOf(one, members), member)
+            );
+            if (IsNeeded(member, parameter))
+            {
+                needed.Add(Names.Literal(member.Name));
+            }
+        }
+
+        if (needed.Count > 0)
+        {
+            _calls.Add($".Needs<{Names.Of(type)}>({string.Join(", ", needed)})");
         }
 
         foreach (var derived in EntityMembers.SubtypesOf(type))
@@ -468,6 +481,19 @@ internal sealed class ShapeReader(
             && IsAccessible(member)
         )
         || member.Json("JsonInclude") is not null;
+
+    /// <summary>Returns whether only an initializer can give a value to a missing member.</summary>
+    private static bool IsNeeded(ISymbol member, IParameterSymbol? parameter)
+    {
+        var type = parameter?.Type ?? EntityMembers.TypeOf(member);
+        var isNullable = type.IsValueType
+            ? ParameterShape.Underlying(type) is not null
+            : type.NullableAnnotation != NullableAnnotation.NotAnnotated;
+        return !isNullable
+            && parameter is not { HasExplicitDefaultValue: true }
+            && MemberAttributes.IgnoreConditionOf(member)
+                is not ("WhenWritingDefault" or "WhenWriting");
+    }
 
     private static bool IsIgnored(ISymbol member) =>
         MemberAttributes.IgnoreConditionOf(member) == "Always";

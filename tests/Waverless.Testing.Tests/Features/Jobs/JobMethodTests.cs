@@ -30,8 +30,7 @@ public sealed class JobMethodTests : JobHost
     [Theory]
     [InlineData("""{"library":7}""", "scan 7 False")]
     [InlineData("""{"folder":"a","force":true,"library":7}""", "scan 7 True a")]
-    [InlineData("""{"library":7,"force":true,"folder":null,"removed":1}""", "scan 7 True")]
-    public async Task A_waiting_job_runs_after_parameters_were_added_reordered_or_removed(
+    public async Task A_waiting_job_runs_after_parameters_were_added_or_reordered(
         string stored,
         string run
     )
@@ -46,10 +45,6 @@ public sealed class JobMethodTests : JobHost
     [InlineData("7", "expected a JSON object with the arguments library, force, folder")]
     [InlineData("{", "expected a JSON object")]
     [InlineData("""{"library":"seven"}""", "argument 'library' is not a valid Int32")]
-    [InlineData(
-        """{"library":7,"forced":true}""",
-        "argument 'forced', but none for the parameter 'force'"
-    )]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task A_job_whose_arguments_do_not_match_fails_without_running(
         string stored,
@@ -60,6 +55,61 @@ public sealed class JobMethodTests : JobHost
 
         Assert.Contains(error, await FailAsync(id));
         Assert.Empty(Runs);
+    }
+
+    [Theory]
+    [InlineData(
+        "scanner.scan",
+        """{"library":7,"force":true,"folder":null,"dryRun":true}""",
+        "'dryRun'"
+    )]
+    [InlineData(
+        "scanner.scan",
+        """{"library":7,"forced":true}""",
+        "'forced', and no argument for 'force'"
+    )]
+    [InlineData("watcher.identify", """{"dryRun":true}""", "'dryRun'")]
+    [InlineData("watcher.paint", """{"cover":"None","book":{"name":"a"}}""", "'name', which Book")]
+    [ExpectsLog(LogId.EventWaitsForCode)]
+    public async Task A_job_waits_without_attempts_if_a_part_of_its_arguments_would_not_arrive(
+        string function,
+        string stored,
+        string error
+    )
+    {
+        var id = await Jobs.EnqueueTextAsync($"jobs/{function}", stored);
+
+        var reported = await Assert.ThrowsAsync<FailedEventsException>(() =>
+            Host.RunUntilIdleAsync()
+        );
+        await Host.AdvanceAsync(TimeSpan.FromMinutes(10));
+
+        var job = await FindAsync(id);
+        Assert.Contains(error, reported.Message);
+        Assert.Equal((JobState.Retrying, 0), (job.State, job.Attempts));
+        Assert.Contains(error, job.Error);
+        Assert.Empty(Runs);
+        Assert.True(await Jobs.CancelAsync(id));
+    }
+
+    [Fact]
+    public async Task A_job_reads_former_names_and_discards_retired_arguments()
+    {
+        var job = await RunAsync(
+            await Jobs.EnqueueTextAsync("jobs/watcher.trim", """{"count":3,"verbose":true}""")
+        );
+
+        Assert.Equal("3", job.Result?.Text);
+    }
+
+    [Fact]
+    public async Task A_continuation_takes_only_the_members_that_it_needs()
+    {
+        var first = await RunAsync(
+            await Jobs.EnqueueAsync(WatcherJobs.Measure(), new() { Then = "watcher.trim" })
+        );
+
+        Assert.Equal("5", (await FindAsync(first.ContinuedBy!)).Result?.Text);
     }
 
     [Fact]
@@ -148,9 +198,8 @@ public sealed class JobMethodTests : JobHost
 
     [Theory]
     [InlineData("""{"cover":"Back"}""", "argument 'cover'")]
-    [InlineData("""{"cover":"None","book":{"name":"a"}}""", "Book has none of them")]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public async Task A_waiting_job_fails_after_the_members_of_an_argument_were_renamed(
+    public async Task A_waiting_job_fails_after_the_member_of_its_enum_was_removed(
         string stored,
         string error
     ) =>

@@ -134,6 +134,14 @@ public sealed class Watcher : BackgroundService, ICloneable
     public string Identify() => Name;
 
     [Job]
+    [FormerMember("count", nameof(days))]
+    [FormerMember("verbose")]
+    public static int Trim(int days) => days;
+
+    [Job]
+    public static Dictionary<string, int> Measure() => new() { ["days"] = 5, ["files"] = 9 };
+
+    [Job]
     public static string Paint(Cover cover, Book? book, FunctionContext context) =>
         $"{cover} {context.GetJobId()}";
 

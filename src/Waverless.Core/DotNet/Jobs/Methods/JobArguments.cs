@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
@@ -55,8 +56,8 @@ public sealed class JobArguments
         var arguments = new JobArguments(context);
         var payload = await context.ReadBytesAsync();
 
-        // A method without parameters can also continue a job, whose response it then ignores.
-        if (payload.IsEmpty || names is [])
+        // A method without parameters also accepts a payload that is no object of arguments.
+        if (payload.IsEmpty || (names is [] && !IsObject(payload)))
         {
             return arguments;
         }
@@ -85,10 +86,17 @@ public sealed class JobArguments
             throw Invalid($"it has no argument '{name}'. Give a new parameter a default value.");
         }
 
-        DemandMatch(name, value, type);
         try
         {
-            return JsonCodec.Read(JsonMarshal.GetRawUtf8Value(value), type)!;
+            var argument = JsonCodec.Read(JsonMarshal.GetRawUtf8Value(value), type)!;
+            DemandMatch(value, type);
+            return argument;
+        }
+        catch (MisfitException misfit)
+        {
+            throw InvocationRefusedException.OfMisfit(
+                $"The job of '{_context.Address}' cannot read its argument '{name}'. {misfit.Message}"
+            );
         }
         catch (Exception failure)
             when (failure is JsonException || JsonCodec.IsUnsupported(failure))
@@ -103,8 +111,11 @@ public sealed class JobArguments
     /// <param name="name">Name of the parameter.</param>
     public bool Contains(string name) => _values.ContainsKey(name);
 
-    /// <summary>Refuses an object whose members have all been renamed, which would arrive as zeros.</summary>
-    private void DemandMatch(string name, JsonElement value, JsonTypeInfo type)
+    private static bool IsObject(ReadOnlySequence<byte> payload) =>
+        payload.FirstSpan is [(byte)'{', ..] && JsonSyntax.IsValid(payload.ToArray(), int.MaxValue);
+
+    /// <summary>Refuses an object whose members were all renamed, even if they are optional.</summary>
+    private static void DemandMatch(JsonElement value, JsonTypeInfo type)
     {
         if (
             value.ValueKind is JsonValueKind.Object or JsonValueKind.Array
@@ -112,10 +123,9 @@ public sealed class JobArguments
             && !found.Type.Properties.Any(member => found.Sent.Contains(member.Name))
         )
         {
-            throw Invalid(
-                $"its argument '{name}' contains an object with the members {string.Join(", ", found.Sent)}, "
-                    + $"but {TypeText.Of(found.Type.Type)} has none of them. Keep the names of members while "
-                    + "jobs are waiting."
+            throw new MisfitException(
+                $"It contains an object with the members {string.Join(", ", found.Sent)}, but "
+                    + $"{TypeText.Of(found.Type.Type)} has none of them. Declare them with [FormerMember]."
             );
         }
     }
@@ -132,16 +142,33 @@ public sealed class JobArguments
             _values[member.Name] = member.Value;
         }
 
-        // Either alone is a removed or an added parameter. Both together can be a renamed one.
-        if (
-            Array.Find(names, name => !Contains(name)) is { } missing
-            && _values.Keys.FirstOrDefault(name => !names.Contains(name)) is { } unknown
-        )
+        if (_values.Count != names.Length || !Array.TrueForAll(names, Contains))
         {
-            throw Invalid(
-                $"it has an argument '{unknown}', but none for the parameter '{missing}'. Keep the "
-                    + "name of a parameter while jobs are waiting."
-            );
+            MatchNames(all, names);
+        }
+    }
+
+    private void MatchNames(JsonElement all, string[] names)
+    {
+        var former = _context.Inputs?.Former ?? [];
+        foreach (var name in names)
+        {
+            if (
+                SentArguments.FindFormer(all, former, name) is
+                { ValueKind: not JsonValueKind.Undefined } value
+            )
+            {
+                _values.TryAdd(name, value);
+            }
+        }
+
+        var lacking = Array.Find(names, name => !Contains(name));
+        var unknown = _values.Keys.FirstOrDefault(name =>
+            !names.Contains(name) && FormerMember.Find(former, name) is null
+        );
+        if (unknown is not null && (lacking is not null || SentArguments.AreChosen(_context.Call)))
+        {
+            throw SentArguments.Refuse(_context.Call, unknown, lacking);
         }
     }
 

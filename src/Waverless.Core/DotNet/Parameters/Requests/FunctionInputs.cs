@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
@@ -14,14 +16,26 @@ namespace Waverless.Runtime.Managed;
 /// <param name="ReadsQuery">Whether the function has query parameters that are never the payload.</param>
 /// <param name="IgnoresPayload">Whether the function cannot read its payload.</param>
 /// <param name="Match">Returns the rule for objects that .NET code has sent.</param>
+/// <param name="Method">Returns the user's method. Null if it is unknown.</param>
 internal sealed record FunctionInputs(
     ImmutableArray<EndpointParameter> Parameters,
     Func<JsonSerializerOptions>? Json,
     bool ReadsQuery,
     bool IgnoresPayload,
-    Func<PayloadMatch> Match
+    Func<PayloadMatch> Match,
+    Func<MethodInfo?> Method
 )
 {
+    /// <summary>The former names of parameters.</summary>
+    public FormerMember[] Former => field ??= FormerMember.Of(Method());
+
+    /// <summary>Returns whether a route or query parameter has the name of a payload's member.</summary>
+    public Predicate<string> IsParameter =>
+        field ??= member =>
+            Parameters.Any(one =>
+                one.Part is RequestPart.Route or RequestPart.Query && IsSame(member, one.Name)
+            ) || FormerMember.Find(Former, member) is not null;
+
     /// <summary>Returns the values of a simple parameter in the payload of a call or message.</summary>
     /// <exception cref="InvocationRefusedException">
     /// No parameter can receive the payload, or the value is another partition key than that of the call.
@@ -46,6 +60,20 @@ internal sealed record FunctionInputs(
         }
 
         var value = json.EnumerateObject().LastOrDefault(member => IsSame(member.Name, name)).Value;
+        if (value.ValueKind == JsonValueKind.Undefined)
+        {
+            value = SentArguments.FindFormer(json, Former, name);
+        }
+
+        var isLacking =
+            value.ValueKind == JsonValueKind.Undefined
+            && Parameters.Any(one => one.Name == name && !one.IsOptional);
+        var isJob = JobTag.Of(call.Event) is { Caller: null } && SentArguments.AreChosen(call);
+        if (IgnoresPayload && (isLacking || isJob) && FindUnknown(call, json) is { } unknown)
+        {
+            throw SentArguments.Refuse(call, unknown, isLacking ? name : null);
+        }
+
         string[] texts = value.ValueKind switch
         {
             JsonValueKind.Undefined or JsonValueKind.Null => [],
@@ -77,6 +105,15 @@ internal sealed record FunctionInputs(
             )
             : texts;
     }
+
+    private string? FindUnknown(Invocation call, JsonElement json) =>
+        json.EnumerateObject()
+            .Select(member => member.Name)
+            .FirstOrDefault(name =>
+                !name.StartsWith('$')
+                && !IsParameter(name)
+                && call.Function.PartitionBy?.Places.Any(place => IsSame(name, place.Name)) != true
+            );
 
     private static bool IsDecimal(Type type) => type == typeof(decimal) || type == typeof(decimal?);
 

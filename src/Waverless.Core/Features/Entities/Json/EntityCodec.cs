@@ -12,6 +12,8 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json, GetOnlyMembers? getOn
 {
     private readonly PrivateFields _private = PrivateFields.Of(typeof(T));
 
+    public ValueShape? Shape => Codec.Shape;
+
     private JsonCodec Codec =>
         field ??= JsonCodec.ForStored(
             json,
@@ -46,10 +48,17 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json, GetOnlyMembers? getOn
         return bytes;
     }
 
-    public T? Read(ReadOnlySpan<byte> bytes) => Codec.Read<T>(ScriptMarks.Round(bytes, json));
+    public T? Read(ReadOnlySpan<byte> bytes) => Read(bytes, Misfit.IgnoreAll);
+
+    public T? Read(ReadOnlySpan<byte> bytes, Predicate<string>? ignores) =>
+        Codec.Read<T>(ScriptMarks.Round(bytes, json), ignores);
+
+    /// <inheritdoc cref="UnknownMembers.Keep"/>
+    public byte[] KeepUnknown(ReadOnlySpan<byte> stored, byte[] written) =>
+        UnknownMembers.Keep(stored, written, Codec.ShapeFor(stored));
 
     public string? FindMismatch(ReadOnlySpan<byte> bytes) =>
-        MemberCheck.Find(bytes, Read(bytes), Codec.ContractFor(bytes));
+        MemberCheck.Find(Codec.Rename(bytes), Read(bytes), Codec.ContractFor(bytes));
 
     // The nested classes of a generated contract have no private fields.
     private Loss? FindPrivateLoss(T entity, byte[] bytes)

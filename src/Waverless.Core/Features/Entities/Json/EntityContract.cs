@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
@@ -16,11 +17,13 @@ namespace Waverless.Entities.Json;
 /// output of another generator.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EntityContract : IJsonTypeInfoResolver
+public sealed class EntityContract : IJsonTypeInfoResolver, IDeclaredMembers
 {
     private readonly Dictionary<Type, Func<JsonSerializerOptions, JsonTypeInfo>> _types = [];
     private readonly List<(Type Owner, string Name, Func<object, object?> Get)> _unstored = [];
     private readonly List<(Type Owner, string Name, Func<object, object?> Get)> _state = [];
+    private readonly HashSet<(Type Owner, string Name)> _needed = [];
+    private readonly ConcurrentDictionary<JsonPropertyInfo, string> _names = [];
     private List<(string Name, Func<JsonSerializerOptions, JsonPropertyInfo> Create)> _members = [];
     private IStateMembers? _getOnly;
     private Type? _entity;
@@ -262,6 +265,7 @@ public sealed class EntityContract : IJsonTypeInfoResolver
                     Setter = set is null ? null : Restore,
                 }
             );
+            _names[info] = name;
             configure?.Invoke(info);
             WholeContract.ReadQuotedNumbers(info);
             if (canBeStale && info is { Get: not null, Set: { } restore })
@@ -279,6 +283,16 @@ public sealed class EntityContract : IJsonTypeInfoResolver
                 set!((TClass)owner, value!);
             }
         }
+    }
+
+    /// <summary>Marks members that are not nullable, and whose parameters have no default value.</summary>
+    /// <typeparam name="TClass">The class of the members.</typeparam>
+    /// <param name="names">Names of the members.</param>
+    public EntityContract Needs<TClass>(params string[] names)
+        where TClass : class
+    {
+        _needed.UnionWith(names.Select(name => (typeof(TClass), name)));
+        return this;
     }
 
     /// <summary>
@@ -315,6 +329,17 @@ public sealed class EntityContract : IJsonTypeInfoResolver
         info?.OriginatingResolver = this;
         return info;
     }
+
+    (string Name, bool IsOptional)? IDeclaredMembers.Find(JsonPropertyInfo member) =>
+        _names.TryGetValue(member, out var name)
+            ? (name, !_needed.Contains((member.DeclaringType, name)))
+            : null;
+
+    string? IDeclaredMembers.FindWrapped(JsonTypeInfo contract) =>
+        contract.Converter is IWrapperConverter
+        && TypedId.Of(contract.Type) is { IsWrapper: true } id
+            ? id.JsonName
+            : null;
 
     /// <summary>Returns the members that differ between an entity and its restored copy.</summary>
     internal IEnumerable<Loss> FindLosses(object entity, object copy)

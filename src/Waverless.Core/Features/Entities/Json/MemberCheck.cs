@@ -88,6 +88,7 @@ internal static class MemberCheck
                 name != discriminator
                 && (path, name) != ("", "~version")
                 && !type.Properties.Any(known => known.IsExtensionData)
+                && FormerMember.Find(FormerMember.Of(type.Type), name) is null
             )
             {
                 var names = string.Join(", ", members.Select(known => known.Name));

@@ -1,5 +1,9 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Text;
+using Waverless.Apps;
+using Waverless.Entities.Shapes;
+using Waverless.Kv;
 
 namespace Waverless.Entities.Maintenance;
 
@@ -17,6 +21,9 @@ internal sealed class EntityCatalog
     /// <summary>Whether any type has an index.</summary>
     public bool HasIndexes { get; set; }
 
+    /// <summary>The recorded members of the types. Null until a node has been created.</summary>
+    public ShapeRecords? Records { get; set; }
+
     public AppEntities? Find(string app) => _apps.GetValueOrDefault(app);
 
     public AppEntities Of(string app) =>
@@ -26,9 +33,30 @@ internal sealed class EntityCatalog
 /// <summary>The entity types of one app. Thread-safe.</summary>
 internal sealed class AppEntities(string app, EntityCatalog catalog)
 {
+    private readonly ConcurrentDictionary<EntityKind, EntityShape> _shapes = [];
     private ImmutableArray<EntityKind> _kinds = [];
 
     public ImmutableArray<EntityKind> Kinds => _kinds;
+
+    /// <summary>The check of the app's stored work. Null without a node.</summary>
+    public FunctionShapes? Functions =>
+        field ??= catalog.Records is { } records ? new FunctionShapes(records, app) : null;
+
+    /// <summary>Returns the check of a type for a key, which can belong to another app.</summary>
+    public EntityShape? ShapeOf(EntityKind kind, KvKey key) =>
+        QualifiedKey.TrySplit(key.Span, out var owner, out _) && !owner.IsEmpty
+            ? catalog.Of(Encoding.UTF8.GetString(owner)).ShapeOf(kind)
+            : ShapeOf(kind);
+
+    /// <summary>Returns the check of a type. Null without a node.</summary>
+    public EntityShape? ShapeOf(EntityKind kind) =>
+        catalog.Records is { } records
+            ? _shapes.GetOrAdd(
+                kind,
+                static (kind, own) => new(own.records, own.app, kind),
+                (records, app)
+            )
+            : null;
 
     public void Add(EntityKind kind)
     {

@@ -17,6 +17,12 @@ internal abstract class EntityKind
 
     public abstract JsonTypeInfo Contract { get; }
 
+    /// <summary>The stored members. Null if a converter writes the entity.</summary>
+    public abstract ValueShape? Shape { get; }
+
+    /// <summary>The type that the migration converts. Null without a migration.</summary>
+    public abstract EntityKind? Earlier { get; }
+
     /// <summary>The properties of each index that the type declares.</summary>
     public abstract IEnumerable<IReadOnlyList<string>> IndexProperties { get; }
 
@@ -111,6 +117,10 @@ internal sealed class EntityKind<T> : EntityKind
 
     public override JsonTypeInfo Contract => T.Entity.Contract;
 
+    public override ValueShape? Shape => T.Entity.Shape;
+
+    public override EntityKind? Earlier => T.Migration?.Earlier;
+
     public override IEnumerable<IReadOnlyList<string>> IndexProperties =>
         T
             .Entity.Indexes.Where(index => !index.IsImplicit)
@@ -146,7 +156,10 @@ internal sealed class EntityKind<T> : EntityKind
             ? entry
             : entry with
             {
-                Value = T.Entity.Encode(T.Entity.Decode(entry), LossPolicy.RefuseStale),
+                Value = T.Entity.KeepUnknown(
+                    entry,
+                    T.Entity.Encode(T.Entity.Decode(entry), LossPolicy.RefuseStale)
+                ),
             };
 
     public override IEnumerable<KvKey> UniqueValuesIn(KvKey[] entries) =>
@@ -267,6 +280,7 @@ internal sealed class EntityKind<T> : EntityKind
     )
     {
         var (read, converted) = done;
+        var isLeftover = await source.CheckAsync<T>(isWrite: true);
         KeyPartitioner layout;
         do
         {
@@ -280,6 +294,7 @@ internal sealed class EntityKind<T> : EntityKind
                         new IndexBuild<T>(source.Open(layout, number), isMigration)
                         {
                             IsOfTenant = source.Tenant is not null,
+                            IsLeftover = isLeftover,
                         }
                     );
                 }

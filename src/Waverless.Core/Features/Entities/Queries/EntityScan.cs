@@ -20,6 +20,10 @@ internal sealed class EntityScan<T>(IEntitySource source, QueryPlan<T> plan, lon
     private uint? _epoch;
     private FilteredScan<T>[] _partitions = [];
     private MergedScan? _merged;
+    private Predicate<string>? _isLeftover;
+
+    /// <summary>Returns the entity of an entry that the scan has returned.</summary>
+    public T Read(in KvEntry entry) => T.Entity.Read(entry, _isLeftover);
 
     /// <summary>Returns the next entries. Null after the last one.</summary>
     public ValueTask<IReadOnlyList<KvEntry>?> ReadAsync() =>
@@ -56,6 +60,7 @@ internal sealed class EntityScan<T>(IEntitySource source, QueryPlan<T> plan, lon
             return null;
         }
 
+        _isLeftover = await source.CheckAsync<T>(isWrite: false);
         Open(await source.GetLayoutsAsync());
         var limited = range with { Limit = (int)Math.Min(count, int.MaxValue) };
 
@@ -72,6 +77,7 @@ internal sealed class EntityScan<T>(IEntitySource source, QueryPlan<T> plan, lon
 
     private async ValueTask<long> CountEntriesAsync()
     {
+        _isLeftover = await source.CheckAsync<T>(isWrite: false);
         Open(await source.GetLayoutsAsync());
         var counted = 0L;
         await Concurrently.ForEachAsync(
@@ -127,7 +133,13 @@ internal sealed class EntityScan<T>(IEntitySource source, QueryPlan<T> plan, lon
         {
             var store = source.Open(layout, numbers[at], isDetached);
             _onlyStore = numbers.Length == 1 ? store : null;
-            _partitions[at] = new(store, plan, count, ComputedPage.BytesMax / numbers.Length);
+            _partitions[at] = new(
+                store,
+                plan,
+                count,
+                ComputedPage.BytesMax / numbers.Length,
+                _isLeftover
+            );
         }
     }
 }

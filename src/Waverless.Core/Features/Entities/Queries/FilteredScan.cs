@@ -13,11 +13,13 @@ namespace Waverless.Entities.Queries;
 /// <param name="plan">Plan of the query.</param>
 /// <param name="count">Maximum number of entries that the query needs.</param>
 /// <param name="bytesMax">Maximum size of a page that is sorted in memory.</param>
+/// <param name="isLeftover">Accepts the unknown members of entities from before their record.</param>
 internal sealed class FilteredScan<T>(
     IEntityStore store,
     QueryPlan<T> plan,
     long count,
-    int bytesMax
+    int bytesMax,
+    Predicate<string>? isLeftover
 )
     where T : class, IEntity<T>
 {
@@ -26,7 +28,10 @@ internal sealed class FilteredScan<T>(
         plan.Unsorted ?? plan,
         plan.Predicates.IsEmpty ? count : long.MaxValue,
         bytesMax
-    );
+    )
+    {
+        IsLeftover = isLeftover,
+    };
     private int _limit;
 
     private QueryPlan<T> Stored => plan.Unsorted ?? plan;
@@ -127,7 +132,7 @@ internal sealed class FilteredScan<T>(
     /// <summary>Returns an entry under its key in the query's order. Null if it is not selected.</summary>
     private KvEntry? Select(KvEntry entry, KvRange range)
     {
-        var entity = T.Entity.Decode(entry);
+        var entity = T.Entity.Read(entry, isLeftover);
         var key = entry.Key;
         var own = Stored.Index is { } index ? index.EntityKeyOf(key) : key.Span;
         if (plan.Unsorted is not null)

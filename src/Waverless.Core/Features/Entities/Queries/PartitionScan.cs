@@ -21,6 +21,9 @@ internal sealed class PartitionScan<T>(
 {
     private bool _isComputed;
 
+    /// <summary>Accepts the unknown members of entities from before their record.</summary>
+    public Predicate<string>? IsLeftover { get; init; }
+
     /// <summary>Reads a page. A computed page can exceed the limit of the range.</summary>
     public async ValueTask<KvPage> ReadAsync(KvRange range)
     {
@@ -80,7 +83,7 @@ internal sealed class PartitionScan<T>(
             : T.Entity.Range;
         await foreach (var entry in store.ScanAllAsync(entities).Where(T.Entity.IsEntity))
         {
-            var key = plan.Index!.KeyOf(T.Entity.Decode(entry), entry.Key);
+            var key = plan.Index!.KeyOf(T.Entity.Read(entry, IsLeftover), entry.Key);
             if (
                 KeyOrder.Instance.Compare(key, range.From) >= 0
                 && KeyOrder.Instance.Compare(key, range.To) < 0

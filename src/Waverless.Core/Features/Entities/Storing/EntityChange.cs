@@ -28,6 +28,9 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
     // The expiry of the entity that an update has read.
     private long _keptDeadlineMs;
 
+    // The entity that is replaced. Null if it is absent or cached, and so has no unknown members.
+    private KvEntry? _replaced;
+
     // The additional condition for replacing an unreadable entity. Null for other entities.
     private (KvKey Key, ulong? Revision)? _guard;
 
@@ -64,11 +67,13 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
             return CommitResult.Committed(default);
         }
 
+        await source.CheckAsync<T>(isWrite: value is not null, key);
         while (true)
         {
             var store = await source.LocateAsync(key);
             var state = _lastState = await store.ExpectStateAsync(T.Entity.StateKey, _lastState);
             _guard = null;
+            _replaced = null;
 
             // For a new entity, skip reading the old value: the commit fails if the key already
             // exists.
@@ -93,6 +98,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
 
     private async ValueTask<CommitResult> ModifyAsync(Func<T, T> change)
     {
+        var isLeftover = await source.CheckAsync<T>(isWrite: true, key);
         while (true)
         {
             var store = await source.LocateAsync(key);
@@ -104,7 +110,8 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
 
             _isUpdate = true;
             _keptDeadlineMs = entry.DeadlineMs;
-            var old = T.Entity.Decode(entry);
+            _replaced = entry;
+            var old = T.Entity.Read(entry, isLeftover);
             var entries = await EntityWrite.FindEntriesAsync(store, state, entry, old);
             var described = new StoredEntity(T.Entity, entry.Number, entries);
             var result = await CommitAsync(store, state, described, change(old));
@@ -158,7 +165,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
             return duplicate;
         }
 
-        Write(old, value, indexKeys);
+        var hasUnknown = Write(old, value, indexKeys);
         _batch.IsUpdate = _isUpdate;
         var result = await store.CommitAsync(_batch);
         _isRefused = result.FailedCondition == StaleWrites.Condition;
@@ -167,30 +174,33 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
             store.InvalidateState(T.Entity.StateKey);
         }
 
-        var isStored = result.IsCommitted && value is not null;
+        var isCached = result.IsCommitted && value is not null && !hasUnknown;
         store.SetCached(
             key,
-            isStored ? new StoredEntity(T.Entity, result.Revision.Number, indexKeys) : null
+            isCached ? new StoredEntity(T.Entity, result.Revision.Number, indexKeys) : null
         );
         return result;
     }
 
     /// <summary>Adds the changes of the entity and of its index entries to the batch.</summary>
-    private void Write(StoredEntity old, T? value, KvKey[] indexKeys)
+    /// <returns>Whether the entity keeps members that its type does not have.</returns>
+    private bool Write(StoredEntity old, T? value, KvKey[] indexKeys)
     {
         if (value is null)
         {
             EntityWrite.ReplaceEntries(_batch, old.IndexKeys, [], [], default);
             _batch.Delete(key);
-            return;
+            return false;
         }
 
-        var json = T.Entity.Encode(value, LossPolicy.RefuseStale);
+        var own = T.Entity.Encode(value, LossPolicy.RefuseStale);
+        var json = _replaced is { } stored ? T.Entity.KeepUnknown(stored, own) : own;
         var first = _batch.Commit.OperationCount;
         var expiry = new EntityExpiry(Lifetime, _keptDeadlineMs);
         expiry.Set(_batch, key, json);
         EntityWrite.ReplaceEntries(_batch, old.IndexKeys, indexKeys, json, expiry);
         _batch.DeclareFrom(first, value, T.Entity.Contract);
+        return json != own;
     }
 
     private async ValueTask<StoredEntity> DescribeAsync(
@@ -202,6 +212,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
     {
         var replaced = await EntityWrite.FindReplacedAsync<T>(store, state, entry, isDeletion);
         _guard = replaced.Guard;
+        _replaced = entry;
         return new StoredEntity(T.Entity, entry.Number, replaced.Keys);
     }
 }

@@ -19,6 +19,7 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
 
     public async ValueTask<long> RunAsync(IAsyncEnumerable<T> entities)
     {
+        await _entities.CheckAsync<T>(isWrite: true);
         var count = 0L;
         await foreach (var entity in entities.WithCancellation(ct))
         {
@@ -159,9 +160,12 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
             }
 
             var first = batch.Commit.OperationCount;
+            var json = old is { } replaced
+                ? T.Entity.KeepUnknown(replaced, entity.Json)
+                : entity.Json;
             var expiry = new EntityExpiry(lifetime);
-            expiry.Set(batch, entity.Key, entity.Json);
-            EntityWrite.ReplaceEntries(batch, before, entity.IndexKeys, entity.Json, expiry);
+            expiry.Set(batch, entity.Key, json);
+            EntityWrite.ReplaceEntries(batch, before, entity.IndexKeys, json, expiry);
             batch.DeclareFrom(first, null, T.Entity.Contract);
         } while (
             ++count < entities.Count

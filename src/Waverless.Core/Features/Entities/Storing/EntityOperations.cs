@@ -49,7 +49,8 @@ internal static class EntityOperations
     {
         if (await store.GetAsync(key.Key) is { } entry)
         {
-            return T.Entity.IsForeign(entry) ? null : T.Entity.Decode(entry);
+            var isLeftover = await store.CheckAsync<T>(isWrite: false, key.Key);
+            return T.Entity.IsForeign(entry) ? null : T.Entity.Read(entry, isLeftover);
         }
 
         // Code across tenants finds no private entity under the key of its type.

@@ -28,6 +28,10 @@ internal static class EntityVersion
     public static byte[] Remove(ReadOnlySpan<byte> json) =>
         [(byte)'{', .. json[(json.IndexOf((byte)',') + 1)..]];
 
+    /// <summary>Returns the JSON of an entity of any version without that version.</summary>
+    public static ReadOnlySpan<byte> Without(ReadOnlySpan<byte> json) =>
+        Of(json) == First ? json : Remove(json);
+
     /// <summary>Adds the version to the JSON of an entity.</summary>
     public static byte[] Add(byte[] json, int version)
     {

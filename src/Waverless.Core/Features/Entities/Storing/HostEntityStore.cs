@@ -27,6 +27,8 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
 
     public Gate? ChangeLock => Inner?.JoinedEntities?.ChangeLock;
 
+    public AppEntities? Entities => Inner?.Entities;
+
     public bool IsDecorated => store is not IIndexingStore;
 
     /// <summary>Opens a store to write or query the entities of a type.</summary>
@@ -49,6 +51,8 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
         ArgumentNullException.ThrowIfNull(store);
         (store as IIndexingStore)?.Entities?.Add(EntityKind<T>.Instance);
     }
+
+    public async ValueTask OpenAsync() => await Inner!.GetLayoutsAsync(ct);
 
     public ValueTask<KvEntry?> GetAsync(KvKey key) => store.GetAsync(key, ct);
 

@@ -1,5 +1,7 @@
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Entities.Maintenance;
+using Waverless.Entities.Shapes;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Tenancy;
@@ -31,6 +33,12 @@ internal interface IEntitySource
         // Only functions have a key.
     }
 
+    /// <summary>The entity types of the app. Null for a store that belongs to no node.</summary>
+    AppEntities? Entities { get; }
+
+    /// <summary>Waits until the node's store is open.</summary>
+    ValueTask OpenAsync() => default;
+
     ValueTask<KvEntry?> GetAsync(KvKey key);
 
     /// <summary>Returns whether a key has started the function, and has since got an unread value.</summary>
@@ -49,6 +57,35 @@ internal static class EntitySourceChanges
 {
     // A decorator of the store can change other entities during a change.
     private static readonly AsyncLocal<Gate?> Held = new();
+
+    /// <summary>Compares a type with its record, and returns the rule for leftover members.</summary>
+    /// <param name="source">Source of the entities.</param>
+    /// <param name="isWrite">Whether the type's members must be recorded before the method returns.</param>
+    /// <param name="key">Key of the entity. Empty for all entities of the app.</param>
+    /// <exception cref="System.Text.Json.JsonException">The type has an undeclared change.</exception>
+    public static ValueTask<Predicate<string>?> CheckAsync<T>(
+        this IEntitySource source,
+        bool isWrite,
+        KvKey key = default
+    )
+        where T : class, IEntity<T>
+    {
+        var shape = source.Entities?.ShapeOf(EntityKind<T>.Instance, key);
+        return shape is null || shape.IsChecked(isWrite)
+            ? new(shape?.IsLeftover)
+            : CheckNowAsync(source, shape, isWrite);
+
+        static async ValueTask<Predicate<string>?> CheckNowAsync(
+            IEntitySource source,
+            EntityShape shape,
+            bool isWrite
+        )
+        {
+            await source.OpenAsync();
+            await shape.CheckAsync(isWrite);
+            return shape.IsLeftover;
+        }
+    }
 
     /// <summary>Runs an operation that reads entities and then writes them.</summary>
     public static ValueTask<T> ChangeAsync<TState, T>(

@@ -42,6 +42,9 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
     /// <summary>Whether the store has the keys of one tenant, which gets no state without entities.</summary>
     public bool IsOfTenant { get; init; }
 
+    /// <summary>Accepts the unknown members of entities from before their record.</summary>
+    public Predicate<string>? IsLeftover { get; init; }
+
     private static string Migrated => IndexState.Migrated(EntityType<T>.Version);
 
     /// <summary>The lines of the state that the build completes.</summary>
@@ -207,7 +210,7 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
     {
         _read++;
         _batch.RequireRevision(entry.Key, entry.Number);
-        var entity = IndexBuildFailures.Decode<T>(entry);
+        var entity = IndexBuildFailures.Read<T>(entry, IsLeftover);
         var isCurrent = EntityVersion.Of(entry.Value.Span) == EntityType<T>.Version;
         if (isCurrent ? !HasChangingValues(missing, entity, entry) : !_isConverting)
         {
@@ -228,7 +231,7 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
         }
 
         _converted++;
-        var json = T.Entity.Encode(entity, LossPolicy.RefuseStale);
+        var json = T.Entity.KeepUnknown(entry, T.Entity.Encode(entity, LossPolicy.RefuseStale));
         var first = _batch.Commit.OperationCount;
         Set(entry.Key, json, entry.DeadlineMs);
         var after = T.Entity.IndexKeysOf(entity, entry.Key);

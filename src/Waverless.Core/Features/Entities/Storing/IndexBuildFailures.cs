@@ -7,12 +7,12 @@ internal static class IndexBuildFailures
 {
     private const string KeyName = "Waverless.EntityKey";
 
-    public static T Decode<T>(in KvEntry entry)
+    public static T Read<T>(in KvEntry entry, Predicate<string>? isLeftover)
         where T : class, IEntity<T>
     {
         try
         {
-            return T.Entity.Decode(entry);
+            return T.Entity.Read(entry, isLeftover);
         }
         catch (Exception failure) when (failure is not System.Text.Json.JsonException)
         {

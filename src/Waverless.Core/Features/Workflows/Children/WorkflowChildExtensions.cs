@@ -32,13 +32,14 @@ public static class WorkflowChildExtensions
     {
         ArgumentNullException.ThrowIfNull(flow);
         ArgumentNullException.ThrowIfNull(outputType);
+        flow.DemandNumbers(outputType);
         var json = flow.Serializer;
         return StartAsync<TOut>(
             flow,
             function,
             json.Write(input, inputType),
             new(input, inputType),
-            result => json.ReadResponse(result, outputType)
+            result => flow.ReadCall(function, result, outputType)
         );
     }
 
@@ -52,13 +53,14 @@ public static class WorkflowChildExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(flow);
-        var (json, type) = (flow.Serializer, WebJson.TypeOf<TOut>());
+        var type = WebJson.TypeOf<TOut>();
+        flow.DemandNumbers(type);
         return StartAsync<TOut>(
             flow,
             function,
             flow.Turn.WriteInput(function, input),
             new(input, WebJson.TypeOf(input)),
-            result => json.ReadResponse(result, type)
+            result => flow.ReadCall(function, result, type)
         );
     }
 

@@ -34,7 +34,7 @@ internal static class WorkflowFunction
             async (flow, payload) =>
             {
                 var serializer = flow.Serializer;
-                var result = await code(flow, serializer.ReadInput(payload.Span, input));
+                var result = await code(flow, flow.ReadStart(payload, input));
                 var json = serializer.Write(result, output);
                 return json.Length <= WorkflowLimits.ResultBytesMax
                     ? InvocationResult.Completed(json, WebJson.MediaType)
@@ -70,7 +70,7 @@ internal static class WorkflowFunction
             address,
             async (flow, payload) =>
             {
-                await code(flow, flow.Serializer.ReadInput(payload.Span, input));
+                await code(flow, flow.ReadStart(payload, input));
                 return InvocationResult.Completed();
             },
             SensitiveMembers.Declare(WithInput(code, input, configure), code, input, null),
@@ -171,13 +171,18 @@ internal static class WorkflowFunction
         if (!WebPayload.IsRequest(context))
         {
             var sent = context.Payload.Bytes.ToArray();
-            if (IsFromSource(context))
+            if (PayloadJson.IsFromSource(context))
             {
                 // A body that the workflow cannot use must become a dead letter, as for a function.
                 var input = sent is [] && isOptional ? default : PayloadJson.Read(context, type);
                 if (input is null && !isOptional)
                 {
                     throw PayloadJson.InvalidPayload(context, typeof(T), "it is null.");
+                }
+
+                if (JsonCodec.Of(type).FindMisfit(sent) is not null)
+                {
+                    return JsonCodec.Write(input!, type, LossPolicy.RefuseStale);
                 }
             }
             else if (
@@ -207,19 +212,20 @@ internal static class WorkflowFunction
         }
 
         // The history must not depend on the host's options. The workflow also reads fields and private
-        // setters, which a request must not set.
-        if (ofRequest != type || JsonCodec.Of(type).HasAddedMembers)
+        // setters, which a request must not set, and applies its own rule to unknown members.
+        var codec = JsonCodec.Of(type);
+        if (
+            ofRequest != type
+            || codec.HasAddedMembers
+            || codec.FindMisfit(json.AsSpan().StartsWith("\uFEFF"u8) ? json.AsSpan(3) : json)
+                is not null
+        )
         {
             return JsonCodec.Write(value!, type, LossPolicy.RefuseStale);
         }
 
         return json.AsSpan().StartsWith("\uFEFF"u8) ? json[3..] : json;
     }
-
-    /// <summary>Returns whether a message can come from another system.</summary>
-    private static bool IsFromSource(FunctionContext context) =>
-        context.Call.Event?.Kind == EventKind.Message
-        && context.Resources.Environment.SourceTargets.Any(one => one.Function == context.Address);
 
     /// <summary>
     /// Starts a workflow in response to a request, a key change, a timer or an ordinary message. The

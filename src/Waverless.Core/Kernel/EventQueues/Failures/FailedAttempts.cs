@@ -15,12 +15,18 @@ internal static class FailedAttempts
     {
         var attempt = record.Attempt + 1;
         var last = new EventError(attempt, nowMs, error, text);
-        return record with
+        return record.WithLastError(text) with
         {
             Attempt = attempt,
-            LastError = text.Length <= 1_024 ? text : text[..1_024],
             Errors = EventErrors.Add(record.Errors, last),
             StackTrace = SensitiveNote.Add(stackTrace, SensitiveNote.Read(record.StackTrace)),
         };
     }
+
+    /// <summary>Returns the record with the error of a run, without counting an attempt.</summary>
+    public static EventRecord WithLastError(this EventRecord record, string text) =>
+        record with
+        {
+            LastError = text.Length <= 1_024 ? text : text[..1_024],
+        };
 }

@@ -1,3 +1,5 @@
+using Waverless.Kv;
+
 namespace Waverless.Events;
 
 /// <summary>Why an event runs again without using an attempt.</summary>
@@ -16,6 +18,15 @@ internal sealed record RerunReason(
     private static readonly TimeSpan WithoutRun = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AfterRun = TimeSpan.FromSeconds(30);
 
+    /// <summary>Returns the reason for a failure that needs other code. Otherwise null.</summary>
+    public static RerunReason? OfMisfit(FailureCode code) =>
+        code switch
+        {
+            FailureCode.InputMisfit => InputMisfit,
+            FailureCode.ValueMisfit => ValueMisfit,
+            _ => null,
+        };
+
     public static RerunReason NotStarted { get; } =
         new("not_started", null, WithoutRun, "Look for warnings about the function in the log.");
 
@@ -33,6 +44,23 @@ internal sealed record RerunReason(
 
     public static RerunReason Store { get; } =
         new("store", null, AfterRun, "Check the disk or the database.");
+
+    public static RerunReason InputMisfit { get; } =
+        new("misfit", TimeSpan.FromSeconds(1), AfterRun, "Deploy code that can read the value.")
+        {
+            NeedsOtherCode = true,
+        };
+
+    /// <summary>Each run repeats the function's effects. A start of the host ends the delay.</summary>
+    public static RerunReason ValueMisfit { get; } =
+        InputMisfit with
+        {
+            FirstDelay = TimeSpan.FromHours(1),
+            LongestDelay = TimeSpan.FromHours(1),
+        };
+
+    /// <summary>Whether time alone does not remove the obstacle.</summary>
+    public bool NeedsOtherCode { get; private init; }
 
     public static RerunReason Outcome { get; } =
         Store with
@@ -54,5 +82,8 @@ internal sealed record Reruns(long Count, RerunReason Reason, string? Error, lon
     /// <summary>Time after which an event that was not put back again has overcome its obstacle.</summary>
     private const long RecentMs = 60_000;
 
-    public bool IsReported(long nowMs) => Count >= ReportedCount && nowMs - AtMs < RecentMs;
+    public bool IsReported(long nowMs) =>
+        Reason.NeedsOtherCode
+            ? nowMs - AtMs < RecentMs + (long)Reason.LongestDelay.TotalMilliseconds
+            : Count >= ReportedCount && nowMs - AtMs < RecentMs;
 }

@@ -45,6 +45,18 @@ internal static partial class Log
     );
 
     [LoggerMessage(
+        1140,
+        LogLevel.Warning,
+        "Event {Event} of function {Function} waits for code that can read its values: {Error}"
+    )]
+    public static partial void WaitsForCode(
+        ILogger logger,
+        FunctionAddress function,
+        EventId @event,
+        string? error
+    );
+
+    [LoggerMessage(
         1104,
         LogLevel.Warning,
         "Function {Function} failed to process event {Event} in attempt {Attempt}: {Status}: {Error}"

@@ -23,12 +23,17 @@ internal static class ScriptMarks
     private static ReadOnlySpan<byte> Sensitive => "\t\r\r"u8;
 
     /// <summary>Deserializes a payload or stored value that a script may have written.</summary>
-    public static T? Read<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> type) =>
-        JsonCodec.Read(Round(json, type), type);
+    public static T? Read<T>(
+        ReadOnlySpan<byte> json,
+        JsonTypeInfo<T> type,
+        Predicate<string>? ignores = null
+    ) => JsonCodec.Read(Round(json, type), type, ignores);
 
     /// <summary>Rounds the computed numbers that become decimals, if the JSON is marked.</summary>
     public static ReadOnlySpan<byte> Round(ReadOnlySpan<byte> json, JsonTypeInfo type) =>
-        json.EndsWith(Computed) ? ScriptValues.FromScript(json, type, out _) : json;
+        json.EndsWith(Computed)
+            ? ScriptValues.FromScript(JsonCodec.Of(type).Rename(json), type, out _)
+            : json;
 
     /// <summary>Removes the marks that a script has written.</summary>
     public static ReadOnlyMemory<byte> Remove(ReadOnlyMemory<byte> json)

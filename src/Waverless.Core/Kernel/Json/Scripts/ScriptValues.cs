@@ -86,7 +86,12 @@ internal ref struct ScriptValues
         JsonTypeInfo<T> type
     )
     {
-        var json = FromScript(body, type, out var error);
+        var json = FromScript(JsonCodec.Of(type).Rename(body), type, out var error);
+        if (error is not null && JsonCodec.Of(type).FindMisfit(body) is { } misfit)
+        {
+            throw new MisfitException($"{error.OfResult} {misfit}");
+        }
+
         try
         {
             return error is null

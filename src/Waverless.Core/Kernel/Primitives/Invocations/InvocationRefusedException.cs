@@ -1,4 +1,5 @@
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Invocations;
 
@@ -32,4 +33,29 @@ public sealed class InvocationRefusedException(InvocationStatus status, string m
 
     /// <summary>Whether sandboxed code cannot catch the error, which depends on the load.</summary>
     internal bool EndsSandbox { get; init; }
+
+    /// <summary>Whether the exception is about the running function's input, and not about a call.</summary>
+    private bool IsOwnMisfit { get; init; }
+
+    /// <summary>Creates the error for an input that only another version of the function can read.</summary>
+    internal static InvocationRefusedException OfMisfit(string message) =>
+        new(InvocationStatus.BadPayload, message)
+        {
+            Code = FailureCode.InputMisfit,
+            IsOwnMisfit = true,
+        };
+
+    /// <summary>Returns the code of the misfit that an exception reports. Otherwise <c>None</c>.</summary>
+    internal static FailureCode MisfitIn(Exception? failure) =>
+        failure switch
+        {
+            null => FailureCode.None,
+            InvocationRefusedException { IsOwnMisfit: true } => FailureCode.InputMisfit,
+            MisfitException
+            or InvocationRefusedException
+            {
+                Code: FailureCode.InputMisfit or FailureCode.ValueMisfit
+            } => FailureCode.ValueMisfit,
+            _ => MisfitIn(failure.InnerException),
+        };
 }

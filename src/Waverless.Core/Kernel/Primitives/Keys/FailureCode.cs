@@ -28,4 +28,10 @@ internal enum FailureCode : byte
 
     /// <summary>The partition's owner did not respond to a commit, which may have taken effect.</summary>
     OwnerLost = 7,
+
+    /// <summary>The function has not run, because only another version can read its input.</summary>
+    InputMisfit = 8,
+
+    /// <summary>The function has met a result or a stored value that only another version can read.</summary>
+    ValueMisfit = 9,
 }

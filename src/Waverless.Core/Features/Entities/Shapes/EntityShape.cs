@@ -1,0 +1,122 @@
+using Waverless.Entities.Maintenance;
+using Waverless.Kv;
+using Waverless.Serialization;
+
+namespace Waverless.Entities.Shapes;
+
+/// <summary>Compares an entity type with its record in one app, before the first use. Thread-safe.</summary>
+internal sealed class EntityShape
+{
+    private readonly ShapeRecords _records;
+    private readonly string _app;
+    private readonly EntityKind _kind;
+    private volatile ShapeFacts? _facts;
+    private volatile bool _isRecorded;
+    private int _hasSurvey;
+
+    public EntityShape(ShapeRecords records, string app, EntityKind kind)
+    {
+        _records = records;
+        _app = app;
+        _kind = kind;
+        IsLeftover = path => _facts!.IsLeftover(path);
+    }
+
+    /// <summary>Accepts the unknown members that entities had before their record.</summary>
+    public Predicate<string> IsLeftover { get; }
+
+    private KvKey Key => ShapeRecords.KeyOf(_app, $"entity/{_kind.Pattern}");
+
+    /// <summary>Returns whether the type can be used without <see cref="CheckAsync"/>.</summary>
+    public bool IsChecked(bool isWrite) => isWrite ? _isRecorded : _facts is not null;
+
+    /// <summary>Compares the type, and records its members. A read does not wait for that commit.</summary>
+    /// <exception cref="MisfitException">The type has an undeclared change.</exception>
+    /// <exception cref="StorageException">The record is unavailable.</exception>
+    public async Task CheckAsync(bool isWrite)
+    {
+        if (isWrite)
+        {
+            await RecordAsync();
+            return;
+        }
+
+        _facts = Accept(await _records.ReadAsync(Key));
+        _records.Tasks.Start(async () =>
+        {
+            try
+            {
+                await RecordAsync();
+            }
+            catch (Exception failure) when (failure is StorageException or MisfitException)
+            {
+                // The first write repeats the attempt, and reports its failure.
+            }
+        });
+    }
+
+    private async Task RecordAsync()
+    {
+        var facts = await _records.ChangeAsync(Key, Accept);
+        _facts = facts;
+        _isRecorded = true;
+        if (!facts.IsSurveyed && Interlocked.Exchange(ref _hasSurvey, 1) == 0)
+        {
+            _records.Tasks.Start(SurveyAsync);
+        }
+    }
+
+    private ShapeFacts Accept(ShapeFacts facts)
+    {
+        try
+        {
+            // The earlier types of a migration read stored entities too.
+            for (var kind = _kind; kind is not null; kind = kind.Earlier)
+            {
+                facts = facts.Accept(
+                    FormattableString.Invariant($"{kind.Version}"),
+                    kind.Shape,
+                    hasMembers: true
+                );
+            }
+        }
+        catch (MisfitException misfit)
+        {
+            throw new MisfitException(
+                $"The entities '{_kind.Pattern}' of the app '{_app}' do not fit {_kind.Name}. "
+                    + misfit.Message
+            );
+        }
+
+        return _records.IsNewStore ? facts.With([ShapeFact.Surveyed]) : facts;
+    }
+
+    private async Task SurveyAsync()
+    {
+        try
+        {
+            if (await new LeftoverSurvey(_records, _app, _kind).FindAsync() is not { } paths)
+            {
+                return;
+            }
+
+            // Another host can have finished first, and a later version can have stored its members since.
+            var facts = await _records.ChangeAsync(
+                Key,
+                stored =>
+                    stored.IsSurveyed
+                        ? stored
+                        : stored.With([.. paths.Select(ShapeFact.OfLeftover), ShapeFact.Surveyed])
+            );
+            _facts = facts;
+            if (paths.Where(facts.IsLeftover).ToList() is [_, ..] leftovers)
+            {
+                Log.LeftoversFound(_records.Logger, _kind.Name, _app, leftovers);
+            }
+        }
+        catch (StorageException)
+        {
+            // The next start repeats the survey. Until then, all unrecorded members count as leftovers.
+        }
+    }
+}

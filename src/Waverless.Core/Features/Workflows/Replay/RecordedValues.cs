@@ -1,0 +1,89 @@
+using System.Text.Json.Serialization.Metadata;
+using Waverless.Invocations;
+using Waverless.Serialization;
+
+namespace Waverless.Workflows;
+
+/// <summary>Reads the values in a history, and holds the run if its code cannot read one.</summary>
+/// <remarks>With only an exception, a <c>catch</c> could continue or compensate.</remarks>
+internal static class RecordedValues
+{
+    /// <summary>Holds the run before it reads or records a value whose enums have other numbers.</summary>
+    public static void DemandNumbers(this WorkflowContext flow, JsonTypeInfo? type)
+    {
+        if (
+            type is null
+            || type is { Kind: JsonTypeInfoKind.None, Type.IsValueType: false }
+            || type.Type.IsPrimitive
+        )
+        {
+            return;
+        }
+
+        var context = flow.Turn.Context.Function;
+        var shapes = context.Resources.Environment.Entities?.Find(context.Address.App)?.Functions;
+        if (shapes?.FindChange(context.Address.Function, type) is { } change)
+        {
+            flow.Turn.Run.Block(WorkflowLimits.Truncate(change));
+        }
+    }
+
+    public static T ReadStart<T>(
+        this WorkflowContext flow,
+        ReadOnlyMemory<byte> input,
+        JsonTypeInfo<T> type
+    ) =>
+        Read(
+            flow,
+            null,
+            (input, type),
+            static (json, state) => json.ReadInput(state.input.Span, state.type)
+        );
+
+    public static T ReadStep<T>(
+        this WorkflowContext flow,
+        string name,
+        ReadOnlyMemory<byte> data,
+        JsonTypeInfo<T> type
+    ) =>
+        Read(
+            flow,
+            name,
+            (data, type),
+            static (json, state) => json.Read(state.data.Span, state.type)
+        );
+
+    public static T? ReadCall<T>(
+        this WorkflowContext flow,
+        string function,
+        in InvocationResult result,
+        JsonTypeInfo<T> type
+    ) =>
+        Read(
+            flow,
+            function,
+            (result, type),
+            static (json, state) => json.ReadResponse(state.result, state.type)
+        );
+
+    private static T Read<TState, T>(
+        WorkflowContext flow,
+        string? source,
+        TState state,
+        Func<WorkflowSerializer, TState, T> read
+    )
+    {
+        try
+        {
+            return read(flow.Serializer, state);
+        }
+        catch (MisfitException misfit)
+        {
+            var subject = source is null ? "its input" : $"the result of '{source}'";
+            flow.Turn.Run.Block(
+                $"The code cannot read {subject}. {WorkflowLimits.Truncate(misfit.Message)}"
+            );
+            throw;
+        }
+    }
+}
