@@ -6,7 +6,8 @@ namespace Waverless.Hosting;
 /// <summary>
 /// Measures the drain timeout: the time that running work has to finish once the host begins to shut
 /// down. The web server waits for its requests first, and then the node waits for its events. Both
-/// waits share this one timeout.
+/// waits share this one timeout. No wait uses up the host's shutdown timeout, which the services that
+/// stop later need too.
 /// </summary>
 internal sealed class DrainClock : IDisposable
 {
@@ -15,8 +16,11 @@ internal sealed class DrainClock : IDisposable
 
     private readonly CancellationTokenSource _expired = new();
     private readonly TimeSpan _timeout;
+    private readonly TimeProvider _time;
     private readonly ITimer _timer;
     private readonly CancellationTokenRegistration _stopping;
+    private TimeSpan? _shutdownTimeout;
+    private long _began;
     private int _isRunning;
 
     public DrainClock(
@@ -26,6 +30,7 @@ internal sealed class DrainClock : IDisposable
     )
     {
         _timeout = options.Value.DrainTimeout;
+        _time = time;
         _timer = time.CreateTimer(
             static self => ((DrainClock)self!).End(),
             this,
@@ -40,7 +45,8 @@ internal sealed class DrainClock : IDisposable
             ?? default;
     }
 
-    public TimeSpan Duration => _timeout;
+    /// <summary>Time for work that begins to drain now. Valid after <see cref="Begin"/>.</summary>
+    public TimeSpan Duration => Fit(_timeout);
 
     /// <summary>Cancelled when the drain timeout has passed.</summary>
     public CancellationToken Expired => _expired.Token;
@@ -49,15 +55,35 @@ internal sealed class DrainClock : IDisposable
     /// Raises <c>HostOptions.ShutdownTimeout</c> if its default would cut the drain timeout short.
     /// Keeps any other value, because the application has set it.
     /// </summary>
-    public void ExtendShutdownTimeout(IServiceProvider services) =>
+    public void FitShutdownTimeout(IServiceProvider services)
+    {
         HostSettings.RaiseShutdownTimeout(services, _timeout + CloseTimeout);
+        _shutdownTimeout = HostSettings.FindShutdownTimeout(services);
+    }
+
+    /// <summary>
+    /// Shortens a wait that begins now, so that it leaves half of the remaining shutdown timeout, or
+    /// <see cref="CloseTimeout"/> if that is less. Valid after <see cref="Begin"/>.
+    /// </summary>
+    public TimeSpan Fit(TimeSpan wait)
+    {
+        if (_shutdownTimeout is not { } total)
+        {
+            return wait;
+        }
+
+        var left = total - _time.GetElapsedTime(Volatile.Read(ref _began));
+        var available = Math.Max(left.Ticks / 2, (left - CloseTimeout).Ticks);
+        return TimeSpan.FromTicks(Math.Clamp(available, 0, wait.Ticks));
+    }
 
     /// <summary>Starts the timeout. Later calls have no effect.</summary>
     public void Begin()
     {
         if (Interlocked.Exchange(ref _isRunning, 1) == 0)
         {
-            _timer.Change(_timeout, Timeout.InfiniteTimeSpan);
+            Volatile.Write(ref _began, _time.GetTimestamp());
+            _timer.Change(Duration, Timeout.InfiniteTimeSpan);
         }
     }
 

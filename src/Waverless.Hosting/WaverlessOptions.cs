@@ -55,6 +55,10 @@ public sealed class WaverlessOptions
     /// Time that running invocations get to finish when the host stops. Invocations that take longer
     /// are cancelled.
     /// </summary>
+    /// <remarks>
+    /// The host shortens this time to leave 20 s or half of <c>HostOptions.ShutdownTimeout</c>, whichever is
+    /// less, to the services that stop later.
+    /// </remarks>
     /// <value>Default: 10 s. From 0 s to 1 h.</value>
     public TimeSpan DrainTimeout { get; set; } = TimeSpan.FromSeconds(10);
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Time.Testing;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Hosting.Support;
@@ -57,6 +58,39 @@ public sealed class StopTests
 
         var options = node.Services.GetRequiredService<IOptions<HostOptions>>().Value;
         Assert.Equal(TimeSpan.FromSeconds(expected), options.ShutdownTimeout);
+    }
+
+    [Theory]
+    [InlineData(10, 30, 0, 10)]
+    [InlineData(90, 30, 0, 90)]
+    [InlineData(10, 8, 0, 4)]
+    [InlineData(90, 60, 0, 40)]
+    [InlineData(10, 30, 14, 8)]
+    [InlineData(10, 8, 9, 0)]
+    [InlineData(90, -0.001, 600, 90)]
+    public void A_drain_leaves_a_part_of_the_shutdown_timeout_to_other_services(
+        int drain,
+        double shutdown,
+        int elapsed,
+        int expected
+    )
+    {
+        var time = new FakeTimeProvider();
+        using var services = new ServiceCollection()
+            .Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(shutdown))
+            .BuildServiceProvider();
+        var options = new WaverlessOptions { DrainTimeout = TimeSpan.FromSeconds(drain) };
+        using var clock = new DrainClock(Options.Create(options), time);
+        clock.FitShutdownTimeout(services);
+
+        clock.Begin();
+        var first = clock.Duration;
+        time.Advance(TimeSpan.FromSeconds(elapsed));
+
+        Assert.Equal(TimeSpan.FromSeconds(expected), clock.Duration);
+        Assert.Equal(elapsed >= first.TotalSeconds, clock.Expired.IsCancellationRequested);
+        time.Advance(first);
+        Assert.True(clock.Expired.IsCancellationRequested);
     }
 
     [Fact]

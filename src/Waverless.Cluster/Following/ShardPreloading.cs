@@ -94,10 +94,10 @@ internal sealed class ShardPreloading
     }
 
     /// <summary>
-    /// Waits until the next owners follow this node's large shards, for at most <see cref="StopTimeout"/>.
+    /// Waits until the next owners follow this node's large shards, for at most a given time.
     /// The node keeps serving. Returns whether it had to wait.
     /// </summary>
-    public async Task<bool> PrepareStopAsync(CancellationToken ct)
+    public async Task<bool> PrepareStopAsync(TimeSpan timeout, CancellationToken ct)
     {
         _isStopping = true;
         if (!IsAwaited())
@@ -108,7 +108,7 @@ internal sealed class ShardPreloading
         _wake();
         var isPrepared = await new Poll(_parts.Time, PollInterval)
         {
-            Timeout = StopTimeout,
+            Timeout = timeout,
         }.RepeatAsync<bool>(
             () => new(!IsAwaited()),
             isDone => isDone || ct.IsCancellationRequested,

@@ -22,6 +22,15 @@ internal static class HostSettings
         && Type.GetType(OptionsType)?.GetProperty("ServicesStopConcurrently")?.GetValue(host)
             is true;
 
+    /// <summary>Returns the shutdown timeout. Null if the host has none.</summary>
+    public static TimeSpan? FindShutdownTimeout(IServiceProvider services) =>
+        Find(services) is { } host
+        && Type.GetType(OptionsType)?.GetProperty("ShutdownTimeout")?.GetValue(host)
+            is TimeSpan timeout
+        && timeout != Timeout.InfiniteTimeSpan
+            ? timeout
+            : null;
+
     /// <summary>Raises the shutdown timeout, unless the application has changed its default.</summary>
     public static void RaiseShutdownTimeout(IServiceProvider services, TimeSpan needed)
     {

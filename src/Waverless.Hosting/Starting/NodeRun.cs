@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Waverless.Cluster;
+using Waverless.Cluster.Following;
 using Waverless.Concurrency;
 using Waverless.Diagnostics.Runs;
 using Waverless.Hosting.Health;
@@ -37,7 +38,7 @@ internal sealed class NodeRun(
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         CallerContext.Leave();
-        drain.ExtendShutdownTimeout(services);
+        drain.FitShutdownTimeout(services);
         node.Execution.Workflows.FailureObserver = services.GetService<NodeProbe>()?.WorkflowFailed;
 
         var replays = new ReplayCheck(node, node.Parts.Time);
@@ -79,7 +80,10 @@ internal sealed class NodeRun(
         // The node keeps starting work while it waits for its followers, so that work gets its own time.
         using var late =
             node.Cluster?.Leases?.Preloading is { } preloading
-            && await preloading.PrepareStopAsync(cancellationToken)
+            && await preloading.PrepareStopAsync(
+                drain.Fit(ShardPreloading.StopTimeout),
+                cancellationToken
+            )
                 ? new CancellationTokenSource(drain.Duration, time)
                 : null;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(

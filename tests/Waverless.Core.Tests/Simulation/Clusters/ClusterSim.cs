@@ -1,4 +1,5 @@
 using Waverless.Cluster;
+using Waverless.Cluster.Following;
 using Waverless.Cluster.Moves;
 using Waverless.Cluster.Placement;
 using Waverless.Messaging;
@@ -235,7 +236,9 @@ internal sealed class ClusterSim : IFaultTarget
         var node = Nodes[id];
         if (node.Node.Cluster?.Leases?.Preloading is { } preloading)
         {
-            await node.Scheduler.Start(() => preloading.PrepareStopAsync(ct));
+            await node.Scheduler.Start(() =>
+                preloading.PrepareStopAsync(ShardPreloading.StopTimeout, ct)
+            );
         }
 
         await node.Scheduler.Start(() => node.Node.StopAsync(ct));
