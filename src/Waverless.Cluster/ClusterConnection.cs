@@ -67,7 +67,7 @@ internal sealed class ClusterConnection : IClusterConnection
         PeerDirectory = new PeerDirectory(file.Select(node => node.Address));
         Owners = OwnersOf(cluster);
         Owners.Lease = cluster.Database?.Lease;
-        Apps = cluster.Database is null ? null : new ClusterApps(Owners);
+        Apps = cluster.Database is null ? null : new ClusterApps(Owners, cluster.Program);
         ShardMeter = cluster.Database is { BalancesLoad: true } ? new(parts.Time) : null;
         Peers = new PeerClient(cluster.Transport, PeerDirectory, cluster.Self)
         {

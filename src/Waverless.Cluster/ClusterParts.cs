@@ -44,6 +44,9 @@ internal sealed record ClusterParts : IClusterConnector
     /// </summary>
     public ClusterDatabase? Database { get; init; }
 
+    /// <summary>Name of the host's application, which all its versions share.</summary>
+    public string Program { get; init; } = "";
+
     /// <summary>Whether this node's data survives a restart, and whether data loss is accepted.</summary>
     public DataSettings Data { get; init; } = new(KeepsData: true, AcceptsLoss: false);
 

@@ -225,6 +225,7 @@ internal static class NodeFactory
             ? null
             : cluster with
             {
+                Program = services.GetService<IHostEnvironment>()?.ApplicationName ?? "",
                 CreateDepot = node => new NodePackageDepot(
                     node,
                     services.GetRequiredService<NodeFolders>(),

@@ -75,7 +75,6 @@ internal static class LogId
     public const int ClockWasAhead = 1610;
     public const int ClockCorrectionRefused = 1611;
     public const int FunctionMissing = 1612;
-    public const int AmbiguousCron = 1630;
     public const int SuspicionRefuted = 1702;
     public const int NodeReplaced = 1703;
     public const int MembershipMessageMalformed = 1704;

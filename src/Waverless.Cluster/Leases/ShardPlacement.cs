@@ -20,6 +20,9 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
     private readonly Dictionary<string, ShardOwner> _timerOwners = new(StringComparer.Ordinal);
     private readonly ShardBalancer? _balancer = parts.Meter is { } meter ? new(parts, meter) : null;
     private HashSet<(string App, string Version)> _peerVersions = [];
+
+    // The apps whose declared timers this node stores for another owner.
+    private HashSet<string> _declaring = [];
     private volatile NodeAdmission _admission = NodeAdmission.Unknown;
     private byte[] _details = [];
 
@@ -80,6 +83,7 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
                 Pins = _balancer?.Pins,
                 Following = following,
                 UpdatesGradually = true,
+                Program = parts.Apps.Program,
             }
         );
         return _details = details.AsSpan().SequenceEqual(_details) ? _details : details;
@@ -223,6 +227,12 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
         );
         _peerVersions = versions;
         ReadCatalog();
+        var declaring = _sorted
+            .Select(app => app.Manifest.Name)
+            .Where(parts.Apps.StoresDeclarationsOf)
+            .ToHashSet();
+        changed.UnionWith(declaring.Except(_declaring));
+        _declaring = declaring;
         foreach (var name in _withTimers.Select(app => app.Manifest.Name))
         {
             var owner = view.Shards[PartitionOwners.ShardOf(new PartitionId(name, 0))];

@@ -9,11 +9,14 @@ namespace Waverless.Cluster.Updates;
 /// Tracks which node has which apps and functions in a cluster that shares a database. The nodes
 /// differ during a rolling update, and if several applications use one database. Thread-safe.
 /// </summary>
-internal sealed class ClusterApps(PartitionOwners owners)
+internal sealed class ClusterApps(PartitionOwners owners, string program)
 {
     private volatile Roster? _roster;
     private volatile ShardPlan? _plan;
     private volatile bool _isJoining;
+
+    /// <inheritdoc cref="ClusterParts.Program"/>
+    public string Program => program;
 
     /// <summary>The registered nodes. Null until the node has read the registry.</summary>
     public Roster? Roster => _roster;
@@ -54,15 +57,54 @@ internal sealed class ClusterApps(PartitionOwners owners)
 
     /// <summary>
     /// Returns whether this node must store the declared timers of an app, because the owner of the
-    /// app's first partition does not have the app.
+    /// app's first partition does not have the app, or runs another program.
     /// </summary>
     public bool StoresDeclarationsOf(string app) =>
-        _roster is { } roster
-        && roster.Self.Find(app) is { } own
+        _roster is { IsUniform: false, Self: var self } roster
+        && self.Find(app) is { } own
         && roster.Find(owners.OwnerOf(new PartitionId(app, 0))) is { Host: not null } owner
-        && owner.Find(app) is null
+        && (owner.Find(app) is null || owner.IsOtherProgramThan(self, app))
         && !roster.IsUploaded(app)
-        && own.Version == roster.NewestOf(app, roster.Nodes.Where(node => node.IsLive));
+        && own.Version
+            == roster.NewestOf(
+                app,
+                roster.Nodes.Where(node => node.IsLive && !node.IsOtherProgramThan(self, app))
+            );
+
+    /// <inheritdoc cref="Events.IRemoteFunctions.IsTimerOfOtherProgram"/>
+    public bool IsTimerOfOtherProgram(FunctionAddress function)
+    {
+        var (app, name) = (function.App, function.Function);
+        if (_roster is not { IsUniform: false, Self: var self } roster || roster.IsUploaded(app))
+        {
+            return false;
+        }
+
+        var others = roster
+            .Nodes.Where(node => node.IsLive && node.IsOtherProgramThan(self, app))
+            .Where(node => node.Find(app)!.Timers.Contains(name))
+            .ToList();
+        if (others is [] || !self.Find(app)!.Timers.Contains(name))
+        {
+            return others is not [];
+        }
+
+        // Several programs declare the timer. The owner decides, or else the newest of them.
+        var owner = owners.OwnerOf(new PartitionId(app, 0));
+        return owner != self.Id
+            && (
+                others.Exists(node => node.Id == owner)
+                || roster.NewestOf(app, [self, .. others]) != self.Find(app)!.Version
+            );
+    }
+
+    /// <inheritdoc cref="Events.IRemoteFunctions.RunsNewer"/>
+    public bool RunsNewer(string app, string version, string own) =>
+        _roster is { Self: var self } roster
+        && roster.Nodes.Any(node =>
+            node.IsLive && node.Find(app)?.Version == version && !node.IsOtherProgramThan(self, app)
+        )
+        && roster.FirstNodeOf(app, version) > (roster.FirstNodeOf(app, own) ?? self.Id.Value);
 
     /// <summary>
     /// Returns whether the owner of any partition of an app may run a different version of the app

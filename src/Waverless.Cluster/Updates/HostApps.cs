@@ -24,10 +24,11 @@ internal sealed class HostApps
             }
             else
             {
-                Apps[app.Name] = new HostedApp(app);
+                Apps[app.Name] = new HostedApp(app, knowsTimers: details.HasProgram);
             }
         }
 
+        Program = details.HasProgram ? details.Program : null;
         (PlacementRules, Load, Pins) = (details.PlacementRules, details.Load, details.Pins);
         (WantsShards, UpdatesGradually) = (details.WantsShards, details.UpdatesGradually);
         var following = details.Following ?? new();
@@ -44,6 +45,9 @@ internal sealed class HostApps
 
     /// <summary>The apps that come from the host's own code and folders, by name.</summary>
     public Dictionary<string, HostedApp> Apps { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Name of the host's application. Null if the node's release does not publish it.</summary>
+    public string? Program { get; }
 
     /// <summary>Names of the apps that the cluster deploys to all nodes.</summary>
     public HashSet<string> Uploaded { get; } = new(StringComparer.Ordinal);
@@ -162,6 +166,8 @@ internal sealed class HostApps
                         {
                             Name = name,
                             TimeoutMs = (long)function.Limits.Timeout.TotalMilliseconds,
+                            HasTimer = function.Timer is not null,
+                            IsJob = function.Traits.IsJob && function.Tenants != TenantMode.Each,
                         }
                 ),
             },
@@ -171,12 +177,21 @@ internal sealed class HostApps
 /// <summary>The version of an app that a node runs.</summary>
 internal sealed class HostedApp
 {
-    public HostedApp(HostedAppDetails app)
+    public HostedApp(HostedAppDetails app, bool knowsTimers)
     {
         (Version, FirstNode, Partitions) = (app.Version, app.FirstNode, (int)app.Partitions);
         foreach (var function in app.Functions)
         {
             Timeouts.TryAdd(function.Name, TimeSpan.FromMilliseconds(function.TimeoutMs));
+            if (function.HasTimer || !knowsTimers)
+            {
+                Timers.Add(function.Name);
+            }
+
+            if (function.IsJob)
+            {
+                Jobs.Add(function.Name);
+            }
         }
     }
 
@@ -192,4 +207,10 @@ internal sealed class HostedApp
 
     /// <summary>Timeout of each function, by current and former name.</summary>
     public Dictionary<string, TimeSpan> Timeouts { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Current and former names of the functions that declare a timer, or may do so.</summary>
+    public HashSet<string> Timers { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Current and former names of the functions whose timers enqueue jobs.</summary>
+    public HashSet<string> Jobs { get; } = new(StringComparer.Ordinal);
 }

@@ -13,9 +13,20 @@ internal sealed class RemoteFunctions(ClusterApps apps, EventPlacer placer) : IR
 
     private int _rotation;
 
+    public string Program => apps.Program;
+
     public bool Exists(FunctionAddress function) => HostsOf(function).Any();
 
+    public bool IsJob(FunctionAddress function) =>
+        HostsOf(function).Any(node => node.Find(function.App)!.Jobs.Contains(function.Function));
+
     public bool StoresDeclarationsOf(string app) => apps.StoresDeclarationsOf(app);
+
+    public bool IsTimerOfOtherProgram(FunctionAddress function) =>
+        apps.IsTimerOfOtherProgram(function);
+
+    public bool RunsNewer(string app, string version, string own) =>
+        apps.RunsNewer(app, version, own);
 
     public async ValueTask<RemoteRun?> RunAsync(
         FunctionAddress function,

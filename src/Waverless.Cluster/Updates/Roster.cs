@@ -29,6 +29,19 @@ internal sealed record RosterNode(
 
     /// <summary>Returns the node's version of an app. Null if it has not published one.</summary>
     public HostedApp? Find(string app) => Host?.Apps.GetValueOrDefault(app);
+
+    /// <summary>
+    /// Returns whether two nodes have different programs under the name of one app, and not versions of one
+    /// program: their applications have different names, or their apps have no function in common.
+    /// </summary>
+    public bool IsOtherProgramThan(RosterNode other, string app) =>
+        Find(app) is { } own
+        && other.Find(app) is { } theirs
+        && own.Version != theirs.Version
+        && (
+            (Host!.Program is { } name && other.Host!.Program is { } otherName && name != otherName)
+            || !own.Timeouts.Keys.Any(theirs.Timeouts.ContainsKey)
+        );
 }
 
 /// <summary>

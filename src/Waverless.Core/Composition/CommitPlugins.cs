@@ -31,7 +31,6 @@ internal static class CommitPlugins
             new UnsetKeyCheck(),
             new IdempotentBatch(commits, former),
             new TimerWrites(),
-            new DialectWarnings(parts.Loggers),
             new TimerOwner(events.Parts),
             new TimerReplacement(engine, events.Queues),
             // Messages

@@ -30,6 +30,7 @@ internal sealed class NodeTimers
             Tasks = node.Tasks,
             Time = parts.Time,
             AlarmTime = parts.AlarmTime ?? parts.Time,
+            Metrics = new(parts.Meters, parts.Labels),
             Logger = parts.Loggers.CreateLogger("Waverless.Timers"),
         };
         _readiness = node.Readiness;

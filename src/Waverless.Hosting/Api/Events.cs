@@ -62,6 +62,7 @@ internal sealed record TimerList(TimerInfo[] Timers, string? Next) : MergedRespo
 /// <param name="Last">The latest invocation of the timer in the history.</param>
 /// <param name="Key">Partition key of the timer. The name then begins with the key and a slash.</param>
 /// <param name="Paused">True if the timer, its function, its app or its key is paused.</param>
+/// <param name="Missed">Occurrences that have started no run since the timer was set. Absent if none.</param>
 internal sealed record TimerInfo(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] uint Node,
     string Id,
@@ -75,7 +76,8 @@ internal sealed record TimerInfo(
     FiringInfo? Last,
     string? Key,
     bool? Paused,
-    string? Tenant = null
+    string? Tenant = null,
+    long? Missed = null
 );
 
 internal sealed record FiringInfo(string Invocation, Timestamp Started, string Outcome);

@@ -43,6 +43,8 @@ public sealed class HangfireGuide : IAsyncLifetime
             waverless.Services.AddSingleton<ILibraryService>(_work);
             waverless.Services.AddSingleton<IMailService>(_work);
             waverless.AddLimit("scan", limit => limit.Concurrency(2));
+            waverless.AddLimit("import", limit => limit.Concurrency(1));
+            waverless.AddLimit("shelf", limit => limit.PerKey(concurrency: 1));
             waverless.AddILibraryService().AddIMailService().AddImporter();
             waverless.ConfigureApp(
                 "jobs",
@@ -186,6 +188,72 @@ public sealed class HangfireGuide : IAsyncLifetime
         Assert.Equal(31, _work.Runs.Count);
     }
 
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 2)]
+    public async Task A_limit_locks_overloads_together_or_each_argument_alone(
+        bool isPerKey,
+        int most
+    )
+    {
+        for (var count = 0; count < 6; count++)
+        {
+            var shelf = $"{count % 2}";
+            var overload = count % 2 == 0 ? ImporterJobs.Import() : ImporterJobs.Import(count);
+            await Jobs.EnqueueAsync(
+                isPerKey ? ImporterJobs.Sort(shelf) : overload,
+                new() { FairnessKey = shelf }
+            );
+        }
+
+        await Eventually.HoldsAsync(() => _work.Runs.Count >= most);
+        _work.Gate.SetResult();
+        await _host.RunUntilIdleAsync();
+
+        Assert.Equal((most, 6), (_work.Most, _work.Runs.Count));
+    }
+
+    [Fact]
+    public async Task An_interval_of_Quartz_runs_at_once_and_then_after_each_interval()
+    {
+        var timers = Timers;
+
+        var hourly = FunctionTimer.Every(TimeSpan.FromHours(1));
+        await timers.SetAsync(LibraryServiceJobs.ClearCache().ToTimer("cache", hourly));
+        await timers.FireNowAsync("cache");
+
+        await _host.RunUntilIdleAsync();
+        Assert.Single(_work.Runs);
+        await _host.AdvanceAsync(TimeSpan.FromHours(1));
+        Assert.Equal(2, _work.Runs.Count);
+    }
+
+    [Fact]
+    public async Task The_examples_of_the_guide_edit_a_schedule_and_set_a_group()
+    {
+        var timers = Timers;
+        var now = _host.Time.GetUtcNow();
+
+        var when = FunctionTimer.ByCron("0 0 8 ? * 2", CronDialect.Quartz) with
+        {
+            StartsAt = now.AddDays(7),
+            EndsAt = now.AddDays(28),
+        };
+        var preview = when.GetOccurrences(after: now, count: 5); // Stores nothing.
+
+        await timers.SetGroupAsync(
+            "startup",
+            [
+                LibraryServiceJobs.Scan(7).ToTimer("scan", when),
+                LibraryServiceJobs.ClearCache().ToTimer("clear", when),
+            ]
+        );
+
+        var stored = (await timers.GetAsync("scan"))!;
+        Assert.Equal(("0 0 8 ? * 2", "startup"), (stored.Timer.When.Expression, stored.Group));
+        Assert.Equal((3, preview[0]), (preview.Count, stored.Next));
+    }
+
     [Fact]
     [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
     public async Task A_job_has_its_own_attempts_and_holds_up_no_other_job_between_them()
@@ -295,6 +363,15 @@ public sealed class Importer(Work work, IJobs jobs)
 {
     [Job, Limit("scan")]
     public Task Read(FunctionContext context) => work.RunAsync($"{context.Address}");
+
+    [Job, Limit("import")]
+    public Task Import() => work.RunAsync("all");
+
+    [Job, Limit("import"), Function("import_one")]
+    public Task Import(int library) => work.RunAsync($"{library}");
+
+    [Job, Limit("shelf")]
+    public Task Sort(string shelf) => work.RunAsync(shelf);
 
     [Job]
     public void Fail()

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Terminals;
 using Waverless.Hosting.Api;
@@ -27,7 +28,7 @@ internal static class TimersCommand
 
     private static TextTable TableOf(TimerList response)
     {
-        var table = new TextTable("Next", "Function", "Kind", "Schedule", "Name", "Last")
+        var table = new TextTable("Next", "Function", "Kind", "Schedule", "Name", "Last", "Missed")
         {
             EmptyText = "No timers.",
         };
@@ -38,14 +39,15 @@ internal static class TimersCommand
                 timer switch
                 {
                     { Paused: true } => "paused",
-                    { Schedule: "never" } => "never",
+                    { Next.Time.Year: 9999 } => "never",
                     _ => Units.Time(timer.Next),
                 },
                 new(timer.Function, Tone.Strong),
                 timer.Kind,
                 timer.Schedule,
                 timer.Name,
-                timer.Last?.Outcome
+                timer.Last?.Outcome,
+                timer.Missed?.ToString(CultureInfo.InvariantCulture)
             );
         }
 

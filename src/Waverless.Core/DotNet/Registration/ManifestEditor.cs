@@ -35,6 +35,11 @@ internal readonly struct ManifestEditor(FunctionAddress address, FunctionManifes
     public FunctionManifest AddTimer(FunctionTimer timer)
     {
         ArgumentNullException.ThrowIfNull(timer);
+        if (timer.FindDateError() is { } error)
+        {
+            throw Invalid(error);
+        }
+
         return manifest.Timer is null
             ? manifest with
             {
@@ -324,8 +329,8 @@ internal readonly struct ManifestEditor(FunctionAddress address, FunctionManifes
         Defined(dialect, "a cron dialect; expected Waverless, Hangfire or Quartz");
         if (dialect != CronDialect.Unspecified)
         {
-            return CronDialects.TryTranslate(schedule, dialect, out var stored, out reason)
-                ? FunctionTimer.ByUncheckedCron(stored, zone, dialect) with
+            return FunctionTimer.TryByCron(schedule, dialect, zone, out var cron, out reason)
+                ? cron with
                 {
                     Misfire = misfire,
                 }

@@ -60,6 +60,17 @@ internal sealed class JoinedTimers(Func<string> app, INodeSource node, IWorkOutb
             ? ChangeAsync(run, new KvBatch().DeleteTimer(name), partition)
             : Timers.DeleteAsync(name, partition, ct).EnsureCommittedAsync(CancellationToken.None);
 
+    public ValueTask<bool> SetGroupAsync(
+        string group,
+        IEnumerable<NamedTimer> timers,
+        int partition = 0,
+        CancellationToken ct = default
+    )
+    {
+        RefuseIfJoined("set a group of timers");
+        return Timers.SetGroupAsync(group, timers, partition, ct);
+    }
+
     public ValueTask<CommitResult> FireNowAsync(
         string name,
         int partition = 0,
@@ -104,7 +115,7 @@ internal sealed class JoinedTimers(Func<string> app, INodeSource node, IWorkOutb
 
     public async ValueTask<IReadOnlyList<TimerState>> ListAsync(
         TimerState? after = null,
-        int limit = 100,
+        int limit = int.MaxValue,
         int partition = 0,
         CancellationToken ct = default
     )
@@ -136,7 +147,9 @@ internal sealed class JoinedTimers(Func<string> app, INodeSource node, IWorkOutb
             )
             {
                 (state, isFound) = (
-                    one.Tag == CommitTag.Put ? AppTimers.State(one.Key, one.Value, tenant) : null,
+                    one.Tag == CommitTag.Put
+                        ? AppTimers.State(one.Key, one.Value, tenant, nowMs: 0)
+                        : null,
                     true
                 );
             }

@@ -39,7 +39,7 @@ internal sealed partial class AppTimers
 
         if (
             commits.Catalog.TryFind(app, timer.Function, out var function)
-            && !TimerJobs.AppliesTo(function, key)
+            && !TimerJobs.AppliesTo(commits, function.Address, key)
         )
         {
             throw new NotSupportedException(

@@ -105,13 +105,13 @@ internal sealed partial class AppTimers(
         async ValueTask<TimerState?> ReadAsync(byte[]? key) =>
             key is not null
             && await new RecordReader(commits.Engine, home).ReadRecordAsync(key, ct) is { } value
-                ? State(key, value.Span, tenant)
+                ? State(key, value.Span, tenant, commits.NowMs)
                 : null;
     }
 
     public async ValueTask<IReadOnlyList<TimerState>> ListAsync(
         TimerState? after = null,
-        int limit = 100,
+        int limit = int.MaxValue,
         int partition = 0,
         CancellationToken ct = default
     )
@@ -194,7 +194,7 @@ internal sealed partial class AppTimers(
             {
                 if (
                     IsListed(entry.Value.Span)
-                    && State(entry.Key.Span, entry.Value.Span, tenant) is { } state
+                    && State(entry.Key.Span, entry.Value.Span, tenant, commits.NowMs) is { } state
                 )
                 {
                     found.Add(state);
@@ -218,7 +218,8 @@ internal sealed partial class AppTimers(
     public static TimerState? State(
         ReadOnlySpan<byte> key,
         ReadOnlySpan<byte> stored,
-        string? tenant
+        string? tenant,
+        long nowMs
     ) =>
         TimerKeys.NameOf(key) is var name
         && TimerNames.IsVisible(name, tenant)
@@ -234,6 +235,8 @@ internal sealed partial class AppTimers(
             {
                 Scope = TimerKeys.ScopeOf(key),
                 Tenant = TimerNames.IsShared(name) ? null : tenant,
+                Missed = record.Missed + TimerRuns.CountOverdue(record, nowMs),
+                Group = record.Group?.Name,
                 FairnessKey = record.FairnessKey,
                 SenderTenant = record.Context.Baggage.Tenant,
             }

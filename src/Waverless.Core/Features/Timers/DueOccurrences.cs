@@ -15,8 +15,7 @@ internal readonly record struct DueOccurrences(IReadOnlyList<long> Last, int Mis
     /// <summary>Adds an occurrence, and omits those that the timer's misfire policy does not keep.</summary>
     public DueOccurrences With(TimerFiring firing, FunctionTimer when)
     {
-        var kept =
-            when.MayOverlap || when.Misfire == MisfirePolicy.All ? TimerLimits.CatchUpMax : 1;
+        var kept = TimerRuns.KeptMax(when);
         var omitted = Math.Max(0, Last.Count + 1 - kept);
         return new(
             [.. Last.Append(firing.Scheduled.ToUnixTimeMilliseconds()).Order().Skip(omitted)],

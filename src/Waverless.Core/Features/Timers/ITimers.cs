@@ -39,7 +39,32 @@ public interface ITimers
     );
 
     /// <summary>
-    /// Deletes a timer that was set by code, and its waiting events. Does nothing if it does not exist.
+    /// Sets a named group of timers in one commit, and deletes the timers that the group no longer has.
+    /// </summary>
+    /// <remarks>
+    /// An unchanged timer keeps its next occurrence. A timer that was set alone joins the group if the group
+    /// has its name, and leaves the group when it is set alone again. The call joins no transaction.
+    /// </remarks>
+    /// <param name="group">The name of the group, which is unique in the partition: 1 to 256 bytes.</param>
+    /// <param name="timers">All timers of the group, at most 500. Empty to delete the group.</param>
+    /// <param name="partition">The partition of the timers. Default 0.</param>
+    /// <param name="ct">Cancels the wait for the commit to start.</param>
+    /// <returns>
+    /// False if nothing has changed, because a newer version of the app is running and has set the group.
+    /// </returns>
+    /// <exception cref="ArgumentException">
+    /// The name is invalid, there are too many timers, or two of them have the same name.
+    /// </exception>
+    /// <exception cref="KvWriteException">A timer is rejected, or belongs to another group.</exception>
+    ValueTask<bool> SetGroupAsync(
+        string group,
+        IEnumerable<NamedTimer> timers,
+        int partition = 0,
+        CancellationToken ct = default
+    ) => throw new NotSupportedException($"{GetType().Name} does not implement SetGroupAsync.");
+
+    /// <summary>
+    /// Deletes a timer that was set by code, and its waiting runs. Does nothing if it does not exist.
     /// </summary>
     /// <param name="name">The name of the timer.</param>
     /// <param name="partition">The partition of the timer. Default 0.</param>
@@ -64,13 +89,14 @@ public interface ITimers
     /// <param name="after">The last timer of the previous page. Null for the first page.</param>
     /// <param name="limit">
     /// The maximum number of timers, at least 1. Fewer are returned only at the end of the list.
+    /// Default: all timers.
     /// </param>
     /// <param name="partition">The partition. Default 0.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="StorageException">The store is closed or has failed.</exception>
     ValueTask<IReadOnlyList<TimerState>> ListAsync(
         TimerState? after = null,
-        int limit = 100,
+        int limit = int.MaxValue,
         int partition = 0,
         CancellationToken ct = default
     );

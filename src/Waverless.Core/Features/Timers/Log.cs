@@ -136,15 +136,15 @@ internal static partial class Log
     public static partial void EventUnchecked(ILogger logger, FunctionAddress function);
 
     [LoggerMessage(
-        1630,
-        LogLevel.Warning,
-        "The cron expression '{Expression}' of {Function} has other occurrences in Quartz. Name its dialect, "
-            + "such as CronDialect.Quartz or CronDialect.Waverless, or set 'dialect' in the manifest."
+        1631,
+        LogLevel.Information,
+        "Timer '{Timer}' of {Function} has missed {Count} occurrences."
     )]
-    public static partial void AmbiguousCron(
+    public static partial void Missed(
         ILogger logger,
-        string expression,
-        FunctionAddress function
+        string timer,
+        FunctionAddress function,
+        int count
     );
 
     [LoggerMessage(

@@ -20,7 +20,7 @@ public sealed record NamedTimer
     /// <param name="function">The function to run. It must belong to the same app.</param>
     /// <param name="when">The schedule.</param>
     /// <exception cref="ArgumentException">
-    /// The name of the timer or of the function is invalid.
+    /// The name of the timer or of the function is invalid, or the dates of the schedule are.
     /// </exception>
     public NamedTimer(string name, string function, FunctionTimer when)
     {
@@ -33,6 +33,11 @@ public sealed record NamedTimer
                 $"'{function}' is not the name of a function; expected {NameRules.Expected}.",
                 nameof(function)
             );
+        }
+
+        if (when.FindDateError() is { } error)
+        {
+            throw new ArgumentException(error, nameof(when));
         }
 
         Name = name;

@@ -53,7 +53,7 @@ internal static class TimerKeys
     /// </summary>
     public static byte[] AlarmOf(ReadOnlySpan<byte> timer) => [.. Alarm, .. timer[Timer.Length..]];
 
-    /// <summary>Returns the key that stores the id of a timer's last workflow or job.</summary>
+    /// <summary>Returns the key that identifies a timer's last workflow, job or overlapping event.</summary>
     public static byte[] StartedBy(ReadOnlySpan<byte> timer) =>
         [.. "workflow-started/"u8, .. timer];
 

@@ -9,6 +9,14 @@ internal static class TimerLimits
     /// <summary>Maximum size of a timer's payload in bytes.</summary>
     public const int PayloadBytesMax = 16 * 1024;
 
+    /// <summary>Maximum number of timers in a group, so that one batch can replace all of them.</summary>
+    public const int GroupTimersMax = 500;
+
+    /// <summary>
+    /// Time for which a declared timer is kept after it was due, while its program is not running.
+    /// </summary>
+    public static readonly TimeSpan AbsentProgramRetention = TimeSpan.FromDays(30);
+
     /// <summary>
     /// Maximum number of missed occurrences for which a timer with <c>misfire: all</c> still fires.
     /// </summary>

@@ -1,15 +1,16 @@
 using System.Text;
 using Waverless.Events;
+using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Timers;
 
-/// <summary>Ends the events that a timer has created before it was deleted or changed.</summary>
+/// <summary>Ends the events and jobs that a timer has created before it was deleted or changed.</summary>
 /// <remarks>
 /// The revision of a marker separates the generations of a timer. The marker outlasts the attempts that
 /// were running, and the events that the sweeps have missed.
 /// </remarks>
-internal sealed class TimerOwner(EventParts parts) : IEventOwner
+internal sealed class TimerOwner(EventParts parts) : IEventOwner, IJobSource
 {
     private const long MarkerLifetimeMs = 7 * TimeSpan.MillisecondsPerDay;
 
@@ -29,7 +30,12 @@ internal sealed class TimerOwner(EventParts parts) : IEventOwner
 
     // The ordering key is the timer's key, after a number if runs may overlap.
     public string? NameOf(PendingEvent pending) =>
-        Encoding.UTF8.GetString(pending.OrderingKey.Span.TrimStart("0123456789"u8));
+        pending.Record.IsOccurrence
+            ? Encoding.UTF8.GetString(pending.OrderingKey.Span.TrimStart("0123456789"u8))
+            : null;
+
+    public async ValueTask<bool> HasEndedAsync(FunctionLane lane, PendingEvent pending) =>
+        pending.Record.IsOccurrence && await FindEndAsync(lane, pending) is not null;
 
     public async ValueTask<Commit?> FindEndAsync(FunctionLane lane, PendingEvent pending)
     {
@@ -39,7 +45,7 @@ internal sealed class TimerOwner(EventParts parts) : IEventOwner
             && parts.Catalog.Current.TryFind(home.App, lane.Function, out var function)
             && function.Manifest.Timer is null
             && !parts.HasOtherVersions(home.App);
-        if (isUndeclared || await HasEndedAsync(home, pending.Position.Revision))
+        if (isUndeclared || await IsMarkedAsync(home, pending.Position.Revision))
         {
             return new();
         }
@@ -63,8 +69,8 @@ internal sealed class TimerOwner(EventParts parts) : IEventOwner
             (
                 id.Source != home
                 && id.Source.Number < layout.Count
-                && await HasEndedAsync(id.Source, id.Revision)
-            ) || (current != id.Source && await HasEndedAsync(current, id.Revision))
+                && await IsMarkedAsync(id.Source, id.Revision)
+            ) || (current != id.Source && await IsMarkedAsync(current, id.Revision))
         )
         {
             return new();
@@ -82,7 +88,7 @@ internal sealed class TimerOwner(EventParts parts) : IEventOwner
 
         return null;
 
-        async ValueTask<bool> HasEndedAsync(PartitionId partition, ulong revision) =>
+        async ValueTask<bool> IsMarkedAsync(PartitionId partition, ulong revision) =>
             (await new RecordReader(parts.Engine, partition).ReadEntryAsync(MarkerOf(name)))?.Number
             > revision;
     }

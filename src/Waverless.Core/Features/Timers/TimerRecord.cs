@@ -23,7 +23,7 @@ namespace Waverless.Timers;
 /// A timer without the last field is written as version 1. The cron expression is an
 /// <see cref="AnnotatedText"/> with the partition key.
 /// A cron timer that never fires is stored as a one-time timer at <see cref="NeverMs"/>, with its expression.
-/// A timer with a context has version 3, with length-prefixed tagged fields before the optional last field.
+/// A timer with <see cref="TimerFields"/> has version 3, and these precede the optional last field.
 /// In records of earlier releases, a null character, the priority and the fairness key can follow the
 /// expression instead.
 /// </remarks>
@@ -77,6 +77,15 @@ internal sealed record TimerRecord
     /// </summary>
     public FiredAhead? FiredAhead { get; init; }
 
+    /// <summary>The group with which the timer was set. Null if it was set alone.</summary>
+    public TimerGroup? Group { get; init; }
+
+    /// <summary>Program that has declared the timer in a shared database. Otherwise null.</summary>
+    public string? Program { get; init; }
+
+    /// <summary>Number of occurrences that have started no run.</summary>
+    public long Missed { get; init; }
+
     /// <summary>
     /// Returns a copy of the timer whose next occurrence is <paramref name="nextMs"/>. Skips
     /// occurrences for which the timer has already fired.
@@ -93,22 +102,26 @@ internal sealed record TimerRecord
                 NextMs = nextMs,
             };
 
-    /// <summary>Returns whether two timers are equal, apart from their next occurrence.</summary>
+    /// <summary>Returns whether two timers start the same runs, apart from their next occurrence.</summary>
     public bool IsSameAs(TimerRecord other) =>
-        (this with { NextMs = 0, FiredAhead = null, IsUnscheduled = false })
-            .Encode()
-            .AsSpan()
-            .SequenceEqual(
-                (other with { NextMs = 0, FiredAhead = null, IsUnscheduled = false }).Encode()
-            );
+        EncodeEssence().AsSpan().SequenceEqual(other.EncodeEssence());
+
+    /// <summary>Returns the stored timer with the spelling and the origin of the same new timer.</summary>
+    public TimerRecord RenewedBy(TimerRecord other) =>
+        this with
+        {
+            When = other.When,
+            Context = other.Context,
+            Group = other.Group,
+            Program = other.Program,
+        };
 
     public byte[] Encode()
     {
         var function = Encoding.UTF8.GetBytes(Function);
         var zone = Encoding.UTF8.GetBytes(When.Zone);
         var payload = Due is { } due ? due.Encode() : Payload;
-        var isTagged = !Context.IsEmpty;
-        var fields = isTagged ? ContextCodec.Encode(Context) : null;
+        var fields = TimerFields.Encode(this);
         var encoded = new byte[
             FixedBytes
                 + PrefixedLength(function.Length)
@@ -119,7 +132,7 @@ internal sealed record TimerRecord
                 + (FiredAhead is null ? 0 : FiredAheadBytes)
         ];
         encoded[0] =
-            isTagged ? VersionWithTags
+            fields is not null ? VersionWithTags
             : FiredAhead is null ? Version
             : VersionWithFiredAhead;
         encoded[1] = (byte)(IsUnscheduled ? Kind.UnscheduledCron : KindOf(When));
@@ -165,12 +178,14 @@ internal sealed record TimerRecord
 
         var rest = encoded[FixedBytes..];
         var isTagged = encoded[0] == VersionWithTags;
+        var context = default(WorkContext);
+        scoped var fields = default(ReadOnlySpan<byte>);
         if (
             !Leb128.TryReadBytes(ref rest, out var function)
             || !AnnotatedText.TryRead(ref rest, out var cron, out var partitionKey)
             || !Leb128.TryReadBytes(ref rest, out var zone)
             || !Leb128.TryReadBytes(ref rest, out var payload)
-            || (isTagged ? ContextCodec.Take(ref rest) : default(WorkContext)) is not { } context
+            || (isTagged && !Leb128.TryReadBytes(ref rest, out fields))
             || rest.Length
                 != (encoded[0] == Version || (isTagged && rest.IsEmpty) ? 0 : FiredAheadBytes)
         )
@@ -197,26 +212,41 @@ internal sealed record TimerRecord
         };
         var hasDue = encoded[3] is 2 or 3;
         var due = hasDue ? DueOccurrences.Decode(payload) : null;
-        return TrySetTime(ref timer, encoded[1], ms) && (!hasDue || due is not null)
-            ? new TimerRecord
-            {
-                Function = Encoding.UTF8.GetString(function),
-                When = timer,
-                PartitionKey = partitionKey,
-                Context = context,
-                Due = due,
-                IsUnscheduled = (Kind)encoded[1] == Kind.UnscheduledCron,
-                Payload = payload.IsEmpty || hasDue ? default : payload.ToArray(),
-                NextMs = BinaryPrimitives.ReadInt64LittleEndian(encoded[NextOffset..]),
-                FiredAhead = rest.IsEmpty
-                    ? null
-                    : new FiredAhead(
-                        BinaryPrimitives.ReadInt64LittleEndian(rest),
-                        BinaryPrimitives.ReadInt64LittleEndian(rest[sizeof(long)..])
-                    ),
-            }
-            : null;
+        if (!TrySetTime(ref timer, encoded[1], ms) || (hasDue && due is null))
+        {
+            return null;
+        }
+
+        var record = new TimerRecord
+        {
+            Function = Encoding.UTF8.GetString(function),
+            When = timer,
+            PartitionKey = partitionKey,
+            Context = context,
+            Due = due,
+            IsUnscheduled = (Kind)encoded[1] == Kind.UnscheduledCron,
+            Payload = payload.IsEmpty || hasDue ? default : payload.ToArray(),
+            NextMs = BinaryPrimitives.ReadInt64LittleEndian(encoded[NextOffset..]),
+            FiredAhead = rest.IsEmpty
+                ? null
+                : new FiredAhead(
+                    BinaryPrimitives.ReadInt64LittleEndian(rest),
+                    BinaryPrimitives.ReadInt64LittleEndian(rest[sizeof(long)..])
+                ),
+        };
+        return isTagged ? TimerFields.Decode(fields, record) : record;
     }
+
+    private byte[] EncodeEssence() =>
+        new TimerRecord
+        {
+            Function = Function,
+            When = When with { Source = default },
+            Payload = Payload,
+            Due = Due,
+            PartitionKey = PartitionKey,
+            Context = Context,
+        }.Encode();
 
     private static bool TrySetTime(ref FunctionTimer timer, byte kind, long ms)
     {

@@ -230,6 +230,9 @@ public static class WaverlessTelemetry
     /// <summary>Gauge: timers in an app's fullest partition, by app.</summary>
     internal const string Timers = "waverless.timer.count";
 
+    /// <summary>Counter: occurrences of timers that have started no run, by app and function.</summary>
+    internal const string TimersMissed = "waverless.timer.missed";
+
     /// <summary>Counter: failed attempts to process an event, by app, function and error.</summary>
     internal const string EventFailures = "waverless.event.failures";
 

@@ -71,7 +71,8 @@ internal sealed class TimersView(Node node)
             )
                 ? true
                 : null,
-            TenantRows.IdOf(one.Tenant)
+            TenantRows.IdOf(one.Tenant),
+            one.Timer is { Missed: > 0 and var missed } ? missed : null
         );
 
     private static InvocationStatus StatusOf(JobAttempt attempt) =>

@@ -112,6 +112,25 @@ public sealed class TimerListTests
         Assert.Equal(before.GetProperty("next").GetString(), after.GetProperty("next").GetString());
     }
 
+    [Fact]
+    public async Task A_timer_shows_the_occurrences_that_it_has_missed()
+    {
+        await using var node = await StartAsync();
+        var start = DateTimeOffset.UtcNow.AddSeconds(-3);
+        var when = FunctionTimer.Every(TimeSpan.FromSeconds(1)) with
+        {
+            StartsAt = start,
+            EndsAt = start.AddSeconds(2),
+        };
+
+        await node
+            .Services.GetRequiredKeyedService<ITimers>("app")
+            .SetAsync(new("t", "later", when));
+
+        var timer = Assert.Single(Timers(await GetAsync(node, "timers?kind=code")));
+        Assert.Equal(2, timer.GetProperty("missed").GetInt32());
+    }
+
     [Theory]
     [InlineData(HistoryMode.Full)]
     [InlineData(HistoryMode.Metadata)]

@@ -64,6 +64,32 @@ public sealed class TenantTimerTests
         });
 
     [Fact]
+    public void A_tenant_whose_overlapping_run_cannot_start_gets_no_further_events() =>
+        _sim.Run(async () =>
+        {
+            var end = new TaskCompletionSource();
+            _list = () => ["a"];
+            _work = _ => end.Task;
+            Declare(_sim.App("app"))
+                .With(
+                    "tick",
+                    f =>
+                        f with
+                        {
+                            Timer = f.Timer! with { MayOverlap = true },
+                            Limits = f.Limits with { Concurrency = 1 },
+                        }
+                );
+            await _sim.BootAsync();
+            await _sim.DelayAsync(370_000);
+
+            end.SetResult();
+            await _sim.DelayAsync(2_000);
+
+            Assert.Equal("1/0 2/0 6/3", RunsOf("a"));
+        });
+
+    [Fact]
     [ExpectsLog(Faults.Functions)]
     public void The_list_and_each_tenant_are_retried_separately() =>
         _sim.Run(async () =>

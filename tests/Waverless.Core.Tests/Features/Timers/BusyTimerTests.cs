@@ -1,4 +1,6 @@
+using CsCheck;
 using Waverless.Apps;
+using Waverless.Diagnostics;
 using Waverless.Kv;
 
 namespace Waverless.Timers;
@@ -41,9 +43,9 @@ public sealed class BusyTimerTests
     }
 
     [Theory]
-    [InlineData(false, 21)]
-    [InlineData(true, 61)]
-    public void Deleting_or_changing_timers_removes_their_spilled_events(bool overlaps, int queued)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Deleting_or_changing_timers_removes_their_spilled_events(bool overlaps)
     {
         BlockUntil(4_500);
         _story.Sim.Run(async () =>
@@ -67,7 +69,7 @@ public sealed class BusyTimerTests
 
             await node.Store("app").CommitAsync(set);
             await _story.Sim.DelayAsync(3_500);
-            Assert.Equal(queued, await node.StoredEventsAsync("app"));
+            Assert.Equal(21, await node.StoredEventsAsync("app"));
 
             await node.Store("app").CommitAsync(end);
             await _story.Sim.DelayAsync(100);
@@ -183,6 +185,46 @@ public sealed class BusyTimerTests
             Assert.Equal(1, await node.StoredEventsAsync("app"));
         });
     }
+
+    [Fact]
+    public void A_timer_has_at_most_one_waiting_run_and_counts_the_other_occurrences() =>
+        Gen.Select(Gen.Int[1, 4], Gen.Int[100, 9_000], Gen.Bool)
+            .Seeded()
+            .Sample(
+                (concurrency, runMs, overlaps) =>
+                {
+                    var story = new TimerStory(declare: f => f.Rpc().Concurrency(concurrency));
+                    story.Work = _ => story.Sim.DelayAsync(runMs);
+                    story.Sim.Run(async () =>
+                    {
+                        var node = await story.Sim.BootAsync();
+                        var timers = node.Node.Timers("app");
+                        using var metrics = new MetricSums(story.Sim.Meters);
+                        var when = TimerStory.Every(1_000).When with
+                        {
+                            MayOverlap = overlaps,
+                            EndsAt = story.Began.AddSeconds(30),
+                        };
+                        await timers.SetAsync(new("t", "tick", when));
+                        await story.Sim.DelayAsync(50);
+                        for (var second = 0; second < 60; second++)
+                        {
+                            await story.Sim.DelayAsync(1_000);
+
+                            // The deletion of one completed event can be pending.
+                            var most = overlaps ? concurrency + 2 : 2;
+                            Assert.InRange(await node.StoredEventsAsync("app"), 0, most);
+                        }
+
+                        var missed = (await timers.GetAsync("t"))!.Missed;
+                        Assert.Equal(missed, metrics["waverless.timer.missed app tick"]);
+                        Assert.Equal(30, story.Ran.Count + missed);
+                        Assert.Equal(missed, story.Ran.Sum(one => one.Missed));
+                        Assert.True(missed == 0 || runMs >= (overlaps ? concurrency : 1) * 1_000);
+                    });
+                },
+                iter: DeepRun.Choose(20, 500)
+            );
 
     private void BlockUntil(int ms) =>
         _story.Work = _ =>

@@ -49,7 +49,10 @@ public sealed class TimerRecordTests
             Function = "f",
             When = FunctionTimer.ByCron("0 0 31 2 *", CronDialect.Hangfire),
         };
-        var once = never with { When = FunctionTimer.Once(DateTimeOffset.MaxValue) };
+        var once = never with
+        {
+            When = FunctionTimer.Once(DateTimeOffset.MaxValue) with { Source = never.When.Source },
+        };
 
         Assert.Equal(once.Encode()[..20], never.Encode()[..20]);
         Assert.Equal(never.When, TimerRecord.Decode(never.Encode())!.When);
@@ -69,6 +72,72 @@ public sealed class TimerRecordTests
                     && read.Function == record.Function
                     && read.Payload.Span.SequenceEqual(record.Payload.Span);
             });
+
+    [Fact]
+    public void The_fields_round_trip_and_only_the_last_date_is_required_of_earlier_releases() =>
+        Gen.Select(Records, Gen.Bool.Array[6])
+            .Seeded()
+            .Sample(
+                (plain, has) =>
+                {
+                    var when = has[0]
+                        ? FunctionTimer.ByCron(" 0 0 12 ? * 2", CronDialect.Quartz)
+                        : plain.When;
+                    var record = plain with
+                    {
+                        When = when with
+                        {
+                            StartsAt = has[1] ? DateTimeOffset.MinValue : null,
+                            EndsAt = has[2] ? DateTimeOffset.MaxValue : null,
+                        },
+                        Group = has[3] ? new("group", "hash") : null,
+                        Program = has[4] ? "" : null,
+                        Missed = has[5] ? 7 : 0,
+                    };
+
+                    var read = TimerRecord.Decode(record.Encode())!;
+
+                    Assert.Equal(
+                        record with
+                        {
+                            Payload = default,
+                        },
+                        read with
+                        {
+                            Payload = default,
+                        }
+                    );
+                    Assert.Equal(
+                        (when.Expression, when.Dialect),
+                        (read.When.Expression, read.When.Dialect)
+                    );
+
+                    // Release 1.4.0 reads the fields as a context.
+                    var context = Events.ContextCodec.Decode(TimerFields.Encode(record));
+                    Assert.Equal(has[2] ? null : true, context?.IsEmpty);
+                }
+            );
+
+    [Theory]
+    [InlineData("0 9 1 * MON", CronDialect.Waverless)]
+    [InlineData("0 0 31 2 *", CronDialect.Hangfire)]
+    [InlineData("0 9 * * MON", CronDialect.Unspecified)]
+    public void A_record_without_a_dialect_returns_one_with_which_it_can_be_set_again(
+        string cron,
+        CronDialect dialect
+    )
+    {
+        var record = new TimerRecord
+        {
+            Function = "f",
+            When = new() { Cron = cron },
+        };
+
+        var read = TimerRecord.Decode(record.Encode())!;
+
+        Assert.Equal((cron, dialect), (read.When.Expression, read.When.Dialect));
+        Assert.True(read.IsSameAs(read with { When = FunctionTimer.ByCron(cron, dialect) }));
+    }
 
     [Fact]
     public void IsSameAs_ignores_only_the_next_due_time() =>

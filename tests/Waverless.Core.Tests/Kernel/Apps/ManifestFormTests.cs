@@ -233,7 +233,8 @@ public sealed class ManifestFormTests
 
     [Theory]
     [InlineData("0 3 * * *")]
-    [InlineData("*/5 0 0-12 1,15 JAN-DEC MON#1")]
+    [InlineData("*/5 0 0-12 1,15 JAN-DEC *")]
+    [InlineData("*/5 0 0-12 * JAN-DEC MON#1")]
     [InlineData("0 0 L * ?")]
     public void A_timer_can_be_a_cron_expression(string cron)
     {
@@ -261,11 +262,27 @@ public sealed class ManifestFormTests
     [Theory]
     [InlineData("{cron: '0 0 12 ? * 2', dialect: quartz}", "0 0 12 * * MON")]
     [InlineData("{cron: '0 0 12 ? * 2', dialect: waverless}", "0 0 12 ? * 2")]
+    [InlineData("'quartz: 0 0 12 ? * 2'", "0 0 12 * * MON")]
     [InlineData("{cron: '0 0 31 2 *', dialect: hangfire}", "never")]
     public void A_timer_can_name_its_dialect(string declared, string stored)
     {
         var timer = Parse($"a: {{f: {{timer: {declared}}}}}").Functions[0].Timer!;
-        Assert.Equal((stored, true), ($"{timer}", timer.HasDialect));
+        Assert.Equal(stored, $"{timer}");
+        Assert.NotEqual(Schedules.CronDialect.Unspecified, timer.Dialect);
+    }
+
+    [Theory]
+    [InlineData("0 9 1 * MON")]
+    [InlineData("0 0 12 ? * 2")]
+    public void Only_a_stored_app_can_have_an_ambiguous_timer_without_a_dialect(string cron)
+    {
+        var zip = ZipBuilder.Package($"fns: {{f: {{timer: '{cron}'}}}}");
+
+        var stored = AppPackageReader.FromZip(zip, "a", null, isRestored: true, isStored: true);
+        var refused = Assert.Throws<ManifestException>(() => AppPackageReader.FromZip(zip, "a"));
+
+        Assert.Equal(cron, stored.Manifest.Functions[0].Timer!.Cron);
+        Assert.Contains("needs a dialect", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -77,6 +77,9 @@ internal sealed class ClusterSim : IFaultTarget
     /// <summary>The apps of nodes that do not start with <see cref="Apps"/>, by node id.</summary>
     public Dictionary<uint, TestApp[]> OwnApps { get; } = [];
 
+    /// <summary>The names of the nodes' applications, by node id.</summary>
+    public Dictionary<uint, string> Programs { get; } = [];
+
     /// <summary>
     /// Returns the .NET functions of a node, which run in the same runtime as in a host. Null if there
     /// are none.

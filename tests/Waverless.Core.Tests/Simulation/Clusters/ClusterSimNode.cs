@@ -81,6 +81,7 @@ internal sealed class ClusterSimNode
                     Scheduler = sim.Scheduler,
                     MovesPartitions = sim.Moves,
                     Database = database,
+                    Program = sim.Programs.GetValueOrDefault(id, ""),
                     Deadlines = deadlines,
                     Data = new(KeepsData: true, AcceptsLoss: sim.AcceptsLoss.Contains(id)),
                     OnMoveStep = step => sim.Passed(this, step),

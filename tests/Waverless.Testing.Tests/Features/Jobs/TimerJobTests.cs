@@ -1,7 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
+using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Jobs;
+using Waverless.Jobs.Methods;
 using Waverless.Kv;
 using Waverless.Tenancy;
 using Waverless.Timers;
@@ -11,6 +13,9 @@ namespace Waverless.Testing.JobMethods;
 public sealed class TimerJobTests : JobHost
 {
     private static readonly FunctionTimer EachMinute = FunctionTimer.Every(TimeSpan.FromMinutes(1));
+
+    public static MatrixTheoryData<string, bool> Endings =>
+        new(["none", "delete", "replace", "group"], [false, true]);
 
     [Fact]
     public async Task Each_occurrence_is_a_job_and_the_timer_keeps_the_id_of_the_last()
@@ -66,6 +71,91 @@ public sealed class TimerJobTests : JobHost
         await Jobs.CancelAsync(jobs[^1].Id);
         await Host.RunUntilIdleAsync();
         Assert.Equal(Math.Max(2, count), Runs.Count);
+    }
+
+    [Theory, MemberData(nameof(Endings))]
+    public async Task A_slow_job_has_one_waiting_occurrence_which_ends_with_its_timer(
+        string ending,
+        bool isKeyed
+    )
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+        {
+            waverless.Services.AddSingleton(Runs);
+            _ = isKeyed ? waverless.AddShopCleaner() : waverless.AddSlowCleaner();
+        });
+        var timers = host.Services.GetRequiredService<ITimers>();
+        var jobs = host.Services.GetRequiredService<IJobs>();
+        var call = isKeyed ? ShopCleanerJobs.Clean("acme") : SlowCleanerJobs.Clean();
+        var timer = call.ToTimer("clean", EachMinute with { MayOverlap = true });
+        await timers.SetGroupAsync("all", [timer]);
+        await host.AdvanceAsync(TimeSpan.FromMinutes(25));
+        Assert.Equal(
+            [JobState.Waiting, JobState.Running, JobState.Succeeded, JobState.Succeeded],
+            (await jobs.ListAsync()).Jobs.Select(one => one.State)
+        );
+
+        await (
+            ending switch
+            {
+                "delete" => timers.DeleteAsync("clean").AsTask(),
+                "replace" => timers
+                    .SetAsync(call.ToTimer("clean", FunctionTimer.Every(TimeSpan.FromDays(1))))
+                    .AsTask(),
+                "group" => timers.SetGroupAsync("all", []).AsTask(),
+                _ => (Task)timers.SetAsync(timer).AsTask(),
+            }
+        );
+        await host.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        var states = (await jobs.ListAsync()).Jobs.Select(one => one.State);
+        var last = ending == "none" ? JobState.Waiting : JobState.Cancelled;
+        Assert.Equal([last, JobState.Running], states.Take(2));
+        await host.AdvanceAsync(TimeSpan.FromMinutes(10));
+        Assert.Equal(ending == "none" ? 4 : 3, Runs.Count);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed)]
+    public async Task A_job_that_has_started_keeps_its_retries_after_the_deletion_of_its_timer()
+    {
+        Runs.Failures = 1;
+        await Timers.SetAsync(ScannerJobs.Flaky("run").ToTimer("flaky", EachMinute));
+        await Host.AdvanceAsync(TimeSpan.FromMinutes(2));
+        var started = (await Timers.GetLastJobAsync("flaky"))!;
+
+        await Timers.DeleteAsync("flaky");
+        await Host.AdvanceAsync(TimeSpan.FromHours(2));
+
+        Assert.Equal(JobState.Succeeded, (await FindAsync(started.Id)).State);
+    }
+
+    [Fact]
+    public async Task A_one_time_timer_that_is_set_again_cancels_its_waiting_job()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+        {
+            waverless.Services.AddSingleton(Runs);
+            waverless.AddShopCleaner();
+        });
+        var timers = host.Services.GetRequiredService<ITimers>().ForKey("acme");
+        var jobs = host.Services.GetRequiredService<IJobs>();
+        var call = ShopCleanerJobs.Clean("acme");
+        await jobs.EnqueueAsync(call);
+        for (var round = 0; round < 2; round++)
+        {
+            await timers.SetAsync(
+                call.ToTimer("once", FunctionTimer.Once(host.Time.GetUtcNow().AddMinutes(1)))
+            );
+            await host.AdvanceAsync(TimeSpan.FromMinutes(2));
+        }
+
+        await host.AdvanceAsync(TimeSpan.FromHours(1));
+
+        Assert.Equal(
+            [JobState.Succeeded, JobState.Cancelled, JobState.Succeeded],
+            (await jobs.ListAsync()).Jobs.Select(one => one.State)
+        );
     }
 
     [Fact]
@@ -165,4 +255,25 @@ public sealed class TimerJobTests : JobHost
         waverless
             .AddCleaner()
             .AddFunction("jobs/plain", () => Runs.Add("plain"), f => f.Timer("300d"));
+}
+
+public sealed class SlowCleaner(Runs runs, TimeProvider time)
+{
+    [Job(IsExclusive = true), Function(TimeoutMs = 3_600_000)]
+    public Task Clean(CancellationToken ct)
+    {
+        runs.Add("clean");
+        return Task.Delay(TimeSpan.FromMinutes(10), time, ct);
+    }
+}
+
+[Functions("shops")]
+public sealed class ShopCleaner(Runs runs, TimeProvider time)
+{
+    [Job(IsExclusive = true), Function(TimeoutMs = 3_600_000), PartitionBy("shop")]
+    public Task Clean(string shop, CancellationToken ct)
+    {
+        runs.Add(shop);
+        return Task.Delay(TimeSpan.FromMinutes(10), time, ct);
+    }
 }

@@ -1,8 +1,7 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Flow;
 using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Jobs;
@@ -11,11 +10,9 @@ using Waverless.Timers;
 
 namespace Waverless.Testing.Timers;
 
-public sealed class CronDialectTests : IDisposable
+public sealed class CronDialectTests
 {
     private const string Monday = "0 0 12 ? * 2";
-
-    private readonly Warnings _warnings = new();
 
     [Fact]
     public async Task A_Quartz_Monday_fires_on_Monday_wherever_it_is_declared()
@@ -37,7 +34,6 @@ public sealed class CronDialectTests : IDisposable
         Assert.Equal(3, host.Invocations.Count);
         Assert.All(host.Invocations, one => Assert.Equal(DayOfWeek.Monday, one.Time.DayOfWeek));
         Assert.Equal(monday, (await TimersOf(host).GetAsync("weekly"))!.Timer.When);
-        Assert.Empty(_warnings.Texts);
     }
 
     [Theory]
@@ -103,12 +99,21 @@ public sealed class CronDialectTests : IDisposable
         Assert.Single(host.Invocations);
     }
 
-    [Theory, ExpectsLog(LogId.AmbiguousCron)]
+    [Theory]
     [InlineData(Monday, CronDialect.Unspecified, true)]
     [InlineData("0 30 9 * * 1-5", CronDialect.Unspecified, true)]
     [InlineData("0 0 12 ? * 6L", CronDialect.Unspecified, true)]
     [InlineData("0 0 12 13 * FRI", CronDialect.Unspecified, true)]
     [InlineData("0 0 12 1 JAN/3 ?", CronDialect.Unspecified, true)]
+    [InlineData("0 9 1 * MON", CronDialect.Unspecified, true)]
+    [InlineData("0 9 */2 * 1-5", CronDialect.Unspecified, true)]
+    [InlineData("0 0 9 1 * 0", CronDialect.Unspecified, true)]
+    [InlineData("0 9 1 * MON", CronDialect.Waverless, false)]
+    [InlineData("Waverless: 0 9 1 * MON", CronDialect.Unspecified, false)]
+    [InlineData("quartz:0 0 12 ? * 2", CronDialect.Quartz, false)]
+    [InlineData("hangfire: @daily", CronDialect.Unspecified, false)]
+    [InlineData("@weekly", CronDialect.Quartz, false)]
+    [InlineData(" 0  9 1 * ?", CronDialect.Unspecified, false)]
     [InlineData("0 12 * * 2", CronDialect.Unspecified, false)]
     [InlineData("0 0 12 * * 0", CronDialect.Unspecified, false)]
     [InlineData("0 0 12 ? * 1-7", CronDialect.Unspecified, false)]
@@ -119,25 +124,68 @@ public sealed class CronDialectTests : IDisposable
     [InlineData("0 0/5 * * * ?", CronDialect.Unspecified, false)]
     [InlineData(Monday, CronDialect.Waverless, false)]
     [InlineData(Monday, CronDialect.Hangfire, false)]
-    public async Task An_expression_that_Quartz_reads_differently_gets_one_warning(
+    public async Task An_expression_is_refused_if_it_needs_a_dialect_and_is_otherwise_returned_as_given(
         string text,
         CronDialect dialect,
-        bool warns
+        bool isRefused
     )
     {
+        if (isRefused)
+        {
+            Exception[] errors =
+            [
+                Assert.Throws<ArgumentException>(() => FunctionTimer.ByCron(text)),
+                await Assert.ThrowsAnyAsync<Exception>(() =>
+                    StartAsync(waverless =>
+                        waverless.AddFunction("books/declared", () => { }, f => f.Timer(text))
+                    )
+                ),
+            ];
+            Assert.All(
+                errors,
+                one =>
+                    Assert.Contains($"'waverless: {text}'", one.Message, StringComparison.Ordinal)
+            );
+            return;
+        }
+
         var when = FunctionTimer.ByCron(text, dialect);
         await using var host = await StartAsync(waverless =>
             waverless.AddFunction("books/declared", () => { }, f => f.Timer(when))
         );
-        await host.RunUntilIdleAsync();
-        Assert.Equal(warns ? 1 : 0, _warnings.Texts.Count);
-
         await TimersOf(host).SetAsync(new("first", "report", when));
-        await TimersOf(host).SetAsync(new("second", "report", when));
 
-        Assert.Equal(warns ? 2 : 0, _warnings.Texts.Count);
-        Assert.All(_warnings.Texts, one => Assert.Contains(text, one, StringComparison.Ordinal));
-        Assert.Equal(when, (await TimersOf(host).GetAsync("first"))!.Timer.When);
+        var stored = (await TimersOf(host).ListAsync()).Select(one => one.Timer.When).ToList();
+        Assert.Equal([text, text], stored.Select(one => one.Expression));
+        Assert.All(
+            stored,
+            one => Assert.Equal(when, FunctionTimer.ByCron(one.Expression!, one.Dialect))
+        );
+    }
+
+    [Fact]
+    public void An_expression_cannot_have_two_dialects() =>
+        Assert.Throws<ArgumentException>(() =>
+            FunctionTimer.ByCron($"quartz: {Monday}", CronDialect.Hangfire)
+        );
+
+    [Fact]
+    public async Task Another_spelling_of_a_schedule_is_stored_and_keeps_the_waiting_occurrence()
+    {
+        await using var host = await StartAsync(_ => { });
+        var timers = TimersOf(host);
+        await timers.SetAsync(new("t", "report", FunctionTimer.ByCron("0 0 12 * * MON")));
+        await host.Flow.PauseAsync(FlowTarget.ForApp("books"));
+        await host.AdvanceAsync(TimeSpan.FromDays(21));
+
+        await timers.SetAsync(new("t", "report", FunctionTimer.ByCron(Monday, CronDialect.Quartz)));
+        var paused = (await timers.GetAsync("t"))!;
+        await host.Flow.ResumeAsync(FlowTarget.ForApp("books"));
+        await host.RunUntilIdleAsync();
+
+        Assert.Equal((Monday, 2), (paused.Timer.When.Expression, paused.Missed));
+        Assert.Single(host.Invocations);
+        Assert.Equal(2, (await timers.GetAsync("t"))!.Missed);
     }
 
     [Fact]
@@ -188,29 +236,13 @@ public sealed class CronDialectTests : IDisposable
         Assert.Equal(JobState.Succeeded, (await jobs.FindAsync(second))!.State);
     }
 
-    public void Dispose() => _warnings.Dispose();
-
     private static ITimers TimersOf(WaverlessTestHost host) =>
         host.Services.GetRequiredKeyedService<ITimers>("books");
 
-    private Task<WaverlessTestHost> StartAsync(Action<IWaverlessBuilder> configure) =>
+    private static Task<WaverlessTestHost> StartAsync(Action<IWaverlessBuilder> configure) =>
         WaverlessTestHost.StartAsync(waverless =>
         {
-            waverless.Services.AddSingleton<ILoggerProvider>(_warnings);
             waverless.AddFunction("books/report", () => { }, f => f.OnMessage());
             configure(waverless);
         });
-
-    private sealed class Warnings : TextLog
-    {
-        public ConcurrentQueue<string> Texts { get; } = [];
-
-        protected override void Hear(LogLevel level, int id, string text, Exception? exception)
-        {
-            if (id == LogId.AmbiguousCron)
-            {
-                Texts.Enqueue(text);
-            }
-        }
-    }
 }

@@ -67,6 +67,50 @@ public sealed class CronOracleTests
     }
 
     [Fact]
+    public void A_Quartz_macro_keeps_its_occurrences() =>
+        Gen.Select(
+                OneOf(
+                    "@yearly",
+                    "@annually",
+                    "@monthly",
+                    "@weekly",
+                    "@daily",
+                    "@midnight",
+                    "@hourly"
+                ),
+                Start
+            )
+            .Seeded()
+            .Sample(
+                (text, start) =>
+                    Assert.Equal(
+                        OfQuartz(text, start),
+                        OfStored(Translate(text, CronDialect.Quartz)!, start)
+                    )
+            );
+
+    [Fact]
+    public void An_expression_without_a_dialect_has_the_occurrences_of_each_dialect_that_accepts_it() =>
+        Gen.Select(SixFields, Start)
+            .Seeded()
+            .Sample(
+                (text, start) =>
+                {
+                    if (Translate(text, CronDialect.Unspecified) is not { } stored)
+                    {
+                        return;
+                    }
+
+                    Assert.Equal(OfHangfire(text, start), OfStored(stored, start));
+                    if (Translate(text, CronDialect.Quartz) is not null)
+                    {
+                        Assert.Equal(OfQuartz(text, start), OfStored(stored, start));
+                    }
+                },
+                iter: Samples
+            );
+
+    [Fact]
     public void A_Hangfire_expression_keeps_its_occurrences()
     {
         var macros = OneOf(

@@ -16,6 +16,8 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
 
     public string? NameOf(PendingEvent pending) => pending.Job!.Key;
 
+    public string? SourceOf(PendingEvent pending) => plugins.Find<IJobSource>()?.NameOf(pending);
+
     public void Prepare(Delivery delivery, OutboxTarget target, EventRecord record, bool mayRepeat)
     {
         if (JobTag.Of(record) is { Caller: null } job)
@@ -31,7 +33,13 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
         var id = new JobId(pending.Job!.Key, lane.Partition.Id);
         var (job, _) = await runs.ReadAsync(id, CancellationToken.None);
         pending.Continue(job);
-        if (job is not ({ State: JobState.Cancelled } or { IsCancelling: true }))
+        if (
+            job is null
+            || (
+                job is not ({ State: JobState.Cancelled } or { IsCancelling: true })
+                && !await IsWithdrawnAsync(lane, pending)
+            )
+        )
         {
             return null;
         }
@@ -61,6 +69,15 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
     )
     {
         pending.JobRun?.Dispose();
+        if (await IsWithdrawnAsync(lane, pending))
+        {
+            pending.Run = null;
+            return InvocationResult.Fail(
+                InvocationStatus.Cancelled,
+                $"The timer of the job that runs '{function}' was deleted or changed."
+            );
+        }
+
         if (await CheckPredecessorAsync(lane, pending) is { } refusal)
         {
             pending.Run = null;
@@ -110,6 +127,22 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
         FunctionAddress function,
         in InvocationResult result
     ) => records.Complete(change, function, result);
+
+    /// <summary>Returns whether the source of a job has ended before the job's first attempt.</summary>
+    private async ValueTask<bool> IsWithdrawnAsync(FunctionLane lane, PendingEvent pending)
+    {
+        if (
+            plugins.Find<IJobSource>() is not { } source
+            || !await source.HasEndedAsync(lane, pending)
+        )
+        {
+            return false;
+        }
+
+        var id = new JobId(pending.Job!.Key, lane.Partition.Id);
+        var (job, _) = await runs.ReadAsync(id, CancellationToken.None);
+        return job is { State: JobState.Waiting, Details.Attempts.IsEmpty: true };
+    }
 
     /// <summary>Returns the result that delays or fails a job before its first run. Otherwise null.</summary>
     private async ValueTask<InvocationResult?> CheckPredecessorAsync(

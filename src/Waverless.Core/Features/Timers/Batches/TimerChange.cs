@@ -11,6 +11,9 @@ internal sealed record TimerChange(string Name, NamedTimer? Timer) : RecordChang
 {
     public override string Kind => "timer";
 
+    /// <inheritdoc cref="TimerRecord.Group"/>
+    public TimerGroup? Group { get; init; }
+
     public override PlannedRun? Starts =>
         Timer is null ? null : new(Timer.Function, Timer.Payload, Repeats: Timer.When.At is null);
 
@@ -121,10 +124,9 @@ internal sealed record TimerChange(string Name, NamedTimer? Timer) : RecordChang
             When = timer.When,
             Payload = timer.Payload,
             PartitionKey = scope ?? RecordedKey(function.App, timer, key),
-
+            Group = Group,
             Context = function.ContextFor(context.Named(FairnessKey), key).For(scope).Lasting,
         };
-        catalog.Plugins.Find<DialectWarnings>()?.Check(function.Address, timer.When);
         Set(commit, stored, record, nowMs);
         return null;
     }
@@ -160,22 +162,17 @@ internal sealed record TimerChange(string Name, NamedTimer? Timer) : RecordChang
         : app.Declared.Count > 1 && timer.When.Cron is null ? PartitionKeyText.Display(key)
         : null;
 
-    /// <summary>
-    /// Stores a timer with its first occurrence. Deletes the timer if its schedule has no occurrence.
-    /// </summary>
+    /// <summary>Stores a timer with its first occurrence.</summary>
     public static void Set(Commit commit, byte[] key, TimerRecord timer, long nowMs)
     {
         if (!TimerSchedule.TryCreate(timer.When, out var schedule, out _))
         {
             Move(commit, key, timer with { NextMs = nowMs, IsUnscheduled = true });
         }
-        else if ((timer.OnlyMs ?? schedule.After(nowMs)) is { } first)
-        {
-            Move(commit, key, timer with { NextMs = first, IsUnscheduled = false });
-        }
         else
         {
-            Delete(commit, key);
+            var first = timer.OnlyMs ?? schedule.First(nowMs)!.Value;
+            Move(commit, key, timer with { NextMs = first, IsUnscheduled = false });
         }
     }
 

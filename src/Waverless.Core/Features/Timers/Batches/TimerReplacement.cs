@@ -183,7 +183,7 @@ internal sealed class TimerReplacement(IStorageEngine engine, EventQueues queues
                 commit.RequireRevision(key, number, KeyArea.System);
             }
 
-            TimerChange.Move(commit, change.NewKey ?? key, old with { Context = timer.Context });
+            TimerChange.Move(commit, change.NewKey ?? key, old.RenewedBy(timer));
         }
         else
         {

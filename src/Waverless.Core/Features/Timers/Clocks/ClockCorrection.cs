@@ -42,7 +42,12 @@ internal sealed class ClockCorrection(
     /// </summary>
     public TimerRecord? Correct(TimerRecord timer)
     {
-        if (timer.When.At is not null || timer.NextMs <= note.NowMs)
+        if (
+            timer.When.At is not null
+            || timer.NextMs <= note.NowMs
+            || timer.NextMs == TimerRecord.NeverMs
+            || timer.When.StartsAt?.ToUnixTimeMilliseconds() > note.NowMs
+        )
         {
             return null;
         }
@@ -114,7 +119,7 @@ internal sealed class ClockCorrection(
         // The clock jumped past some occurrences. Use the timer's misfire policy to find out which of
         // them fired.
         var policy = timer.When.Misfire;
-        var lastMax = policy == MisfirePolicy.All ? TimerLimits.CatchUpMax : 1;
+        var lastMax = TimerRuns.KeptMax(timer.When);
         var first = schedule.Due(next, note.FirstMs, lastMax).Last[0];
         var isSkipped =
             policy == MisfirePolicy.Skip

@@ -5,14 +5,17 @@ using Waverless.Kv;
 
 namespace Waverless.Timers;
 
-/// <summary>Keeps due timers suspended until their previous runs have ended. Thread-safe.</summary>
+/// <summary>
+/// Keeps due timers suspended until their previous runs have ended, or have started if runs may overlap.
+/// Thread-safe.
+/// </summary>
 /// <remarks>After a restart or a move, <see cref="TimerSetup"/> sets their alarms again.</remarks>
 internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
 {
     /// <summary>Interval of the checks for workflows and jobs on other nodes, and after failures.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>Interval of the checks for events on other nodes.</summary>
+    /// <summary>Interval of the checks for events on other nodes, and for the starts of runs.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
@@ -24,7 +27,7 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
     /// <summary>Returns the ordering key or probe of the run that a timer waits for, or null.</summary>
     public async ValueTask<KvKey?> FindAsync(PartitionId partition, byte[] key, TimerRecord timer)
     {
-        if (timer.When is { MayOverlap: true } or { At: not null })
+        if (timer.When.At is not null)
         {
             return default;
         }
@@ -32,15 +35,29 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
         var catalog = parts.Catalog.Current;
         var home = TimerChange.PlaceOf(catalog, partition, timer).Home;
         catalog.TryFind(partition.App, timer.Function, out var function);
-        if (
-            TimerJobs.AppliesTo(function, key)
-            && await TimerJobs.ReadLastAsync(
+        var address = function?.Address ?? new(partition.App, timer.Function);
+        var job = TimerJobs.AppliesTo(parts.Commits, address, key)
+            ? await TimerJobs.ReadLastAsync(
                 new(parts.Engine, partition),
                 new(parts.Engine, home),
                 key
             )
-                is { HasEnded: false }
-        )
+            : null;
+        if (timer.When.MayOverlap && job is null)
+        {
+            return await HasUnstartedAsync(partition, key, home, address.Function)
+                ? StartOf(key)
+                : default(KvKey?);
+        }
+
+        if (timer.When.MayOverlap)
+        {
+            return job is { HasEnded: false, State: not JobState.Running, Attempts: 0 }
+                ? StartOf(key)
+                : default(KvKey?);
+        }
+
+        if (job is { HasEnded: false })
         {
             return new KvKey(key);
         }
@@ -105,7 +122,9 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
         )
         {
             using var locked = _lock.EnterScope();
-            if (_held.Remove((app, pending.OrderingKey), out var timers))
+            var key = pending.OrderingKey;
+            var awaited = TimerRuns.IsOverlapKey(key.Span) ? StartOf(key.Span) : key;
+            if (_held.Remove((app, awaited), out var timers))
             {
                 Review(timers);
             }
@@ -144,6 +163,36 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
     }
 
     public void Dispose() => _checks?.Dispose();
+
+    /// <summary>Returns the key that a timer awaits until any of its overlapping runs has started.</summary>
+    private static KvKey StartOf(ReadOnlySpan<byte> key) =>
+        new(TimerRuns.OverlapKeyOf([.. key.TrimStart("0123456789"u8)], momentMs: 0));
+
+    /// <summary>Returns whether the last event of a timer whose runs may overlap waits to start.</summary>
+    private async ValueTask<bool> HasUnstartedAsync(
+        PartitionId partition,
+        byte[] key,
+        PartitionId home,
+        string function
+    )
+    {
+        var records = new RecordReader(parts.Engine, partition);
+        if (
+            await records.ReadRecordAsync(TimerKeys.StartedBy(key), default) is not { } stored
+            || !TimerRuns.IsOverlapKey(stored.Span)
+        )
+        {
+            return false;
+        }
+
+        var last = new KvKey(stored);
+        return parts.IsLocal(home)
+            ? parts.Events.HasTimer(home, function, last)
+            : await new RecordReader(parts.Engine, home).ReadEntryAsync(
+                TimerKeys.ProbeOf(function, last).Utf8
+            )
+                is not null;
+    }
 
     private async Task ReviewAsync(PartitionId partition, KvKey key)
     {
@@ -207,7 +256,11 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
         var isAll = parts.Tasks.Elapsed(_checkedAt) >= CheckInterval;
         _checkedAt = isAll ? parts.Tasks.Timestamp : _checkedAt;
         var due = _held
-            .Where(one => isAll || TimerKeys.ParseProbe(one.Key.Awaited.Span) is not null)
+            .Where(one =>
+                isAll
+                || TimerKeys.ParseProbe(one.Key.Awaited.Span) is not null
+                || TimerRuns.IsOverlapKey(one.Key.Awaited.Span)
+            )
             .ToList();
         if (_held.Count == 0)
         {

@@ -45,6 +45,8 @@ internal sealed record DeadlineParts
 
     public required ILogger Logger { get; init; }
 
+    public required TimerMetrics Metrics { get; init; }
+
     /// <summary>Time for which idempotency keys are kept.</summary>
     public required TimeSpan KeyRetention { get; init; }
 

@@ -19,6 +19,9 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     /// <summary>The timers that the commit suspends because this node cannot read them.</summary>
     public List<(byte[] Key, string Reason)> Unreadable { get; } = [];
 
+    /// <summary>The timers that have missed occurrences. Null if there are none.</summary>
+    public List<(string Name, FunctionAddress Function, int Count)>? Missed { get; private set; }
+
     /// <summary>Limits the total wait for other nodes. Timers without a response count as busy.</summary>
     public Task ChecksEnded => field ??= parts.Tasks.DelayAsync(TimeSpan.FromSeconds(1));
 
@@ -54,13 +57,28 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
             PartitionKey = partitionKey,
             Context = timer.Context.For(partitionKey),
         };
-        if (
-            commits.Catalog.TryFind(from.App, timer.Function, out var function)
-            && TimerJobs.AppliesTo(function, key)
+        var repeats = timer.When.At is null;
+        if (TimerJobs.AppliesTo(commits, new(from.App, timer.Function), key))
+        {
+            record = TimerJobs.Add(
+                commit,
+                commits.Catalog,
+                timer.Function,
+                (from, key, repeats),
+                home,
+                record
+            );
+        }
+        else if (
+            repeats
+            && timer.When.MayOverlap
+            && !(
+                commits.Catalog.TryFind(from.App, timer.Function, out var function)
+                && function.Manifest.IsWorkflow
+            )
         )
         {
-            var repeats = timer.When.At is null;
-            record = TimerJobs.Add(commit, function, (from, key, repeats), home, record);
+            TimerRuns.SetLast(commit, key, record.OrderingKey.Span);
         }
 
         commit.AddEvent(
@@ -182,7 +200,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         Commit.RequireRevision(key, number, KeyArea.System);
         RemoveAlarm(alarm);
         var policy = timer.When.Misfire;
-        var lastMax = policy == MisfirePolicy.All ? TimerLimits.CatchUpMax : 1;
+        var lastMax = TimerRuns.KeptMax(timer.When);
         var untilMs = timer.FiredAhead is { } ahead ? Math.Min(_nowMs, ahead.FromMs - 1) : _nowMs;
         var (moments, missed) = timer.Due ?? schedule.Due(timer.NextMs, untilMs, lastMax);
         var latest = moments[^1];
@@ -191,8 +209,16 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
             && _nowMs - latest > TimerLimits.SkipThreshold.TotalMilliseconds
         )
         {
+            missed += moments.Count;
             moments = [];
             Log.Skipped(parts.Logger, partition, TimerKeys.NameOf(key), latest);
+        }
+
+        if (missed > 0)
+        {
+            Missed ??= [];
+            Missed.Add((TimerKeys.NameOf(key), new(partition.App, _function), missed));
+            timer = timer with { Missed = timer.Missed + missed };
         }
 
         var fired = Math.Min(

@@ -97,6 +97,11 @@ internal sealed class TimerFirings(
                 parts.ResumeTimers(partition.App);
             }
 
+            if (result.IsCommitted)
+            {
+                firing.Missed?.ForEach(ReportMissed);
+            }
+
             if (result.Status != CommitStatus.ConditionFailed)
             {
                 if (!result.IsCommitted && result.Code != FailureCode.Repartitioned)
@@ -109,6 +114,12 @@ internal sealed class TimerFirings(
         }
 
         return 0;
+    }
+
+    private void ReportMissed((string Name, FunctionAddress Function, int Count) timer)
+    {
+        parts.Metrics.Missed(timer.Function, timer.Count);
+        Log.Missed(parts.Logger, timer.Name, timer.Function, timer.Count);
     }
 
     private async ValueTask<bool> IsBusyAsync(

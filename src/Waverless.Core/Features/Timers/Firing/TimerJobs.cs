@@ -13,34 +13,37 @@ namespace Waverless.Timers;
 internal static class TimerJobs
 {
     /// <summary>
-    /// Time for which the id of a timer's last job is kept. It outlasts the longest interval.
-    /// </summary>
-    private const long LastLifetimeMs = 400 * TimeSpan.MillisecondsPerDay;
-
-    /// <summary>
     /// Returns whether a timer enqueues jobs. A timer for each tenant first starts other timers.
     /// </summary>
-    public static bool AppliesTo(DeployedFunction? function, ReadOnlySpan<byte> timer) =>
-        function is { Manifest.Traits.IsJob: true }
-        && !(TimerKeys.IsDeclared(timer) && function.TenantTimer is not null);
+    public static bool AppliesTo(
+        CommitPipeline commits,
+        FunctionAddress address,
+        ReadOnlySpan<byte> timer
+    ) =>
+        commits.Catalog.TryFind(address.App, address.Function, out var function)
+            ? function.Manifest.Traits.IsJob
+                && !(TimerKeys.IsDeclared(timer) && function.TenantTimer is not null)
+            : commits.Queues.Remote?.IsJob(address) == true;
 
     /// <summary>
     /// Returns the event of an occurrence as a job, and adds the job's records to a commit.
     /// </summary>
     /// <param name="commit">The commit that fires the timer.</param>
-    /// <param name="function">Function of the timer.</param>
+    /// <param name="catalog">Deployed apps.</param>
+    /// <param name="function">Name of the timer's function.</param>
     /// <param name="timer">The partition and the key of the timer, and whether it repeats.</param>
     /// <param name="home">Partition of the event.</param>
     /// <param name="occurrence">The event that an ordinary function would get.</param>
     public static EventRecord Add(
         Commit commit,
-        DeployedFunction function,
+        CatalogSnapshot catalog,
+        string function,
         (PartitionId Partition, byte[] Key, bool Repeats) timer,
         PartitionId home,
         EventRecord occurrence
     )
     {
-        var records = function.Plan.Find<JobResults>()!.Records;
+        var records = catalog.Plugins.Find<JobResults>()!.Records;
         var baggage = occurrence.Context.Baggage;
         var tag = new JobTag(JobId.KeyFor(baggage.Tenant, records.NewKey())).OwnedBy(baggage);
         var name = TimerFiring.Of(occurrence)!.Name.ReplaceLineEndings(" ");
@@ -54,16 +57,13 @@ internal static class TimerJobs
         // A job in another partition gets its status when it arrives.
         if (home == timer.Partition)
         {
-            records.Enqueued(commit, home, function.Address.Function, job, tag, dueMs: 0);
+            records.Enqueued(commit, home, function, job, tag, dueMs: 0);
         }
 
         if (timer.Repeats)
         {
-            // The deletion also removes the deadline of the previous id.
-            var last = TimerKeys.StartedBy(timer.Key);
             var id = Encoding.UTF8.GetBytes(new JobId(tag.Key, home).ToString());
-            commit.Delete(last, KeyArea.System);
-            commit.PutFor(last, id, LastLifetimeMs, KeyArea.System);
+            TimerRuns.SetLast(commit, timer.Key, id);
         }
 
         return job;

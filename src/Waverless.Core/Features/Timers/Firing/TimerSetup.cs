@@ -17,6 +17,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
 
     private readonly Gate _gate = new(concurrency: 1, queueMax: int.MaxValue);
     private readonly ConcurrentDictionary<PartitionId, bool> _arrived = new();
+    private readonly ConcurrentDictionary<string, bool> _watched = new(StringComparer.Ordinal);
     private volatile bool _started;
 
     /// <summary>
@@ -71,10 +72,12 @@ internal sealed class TimerSetup(DeadlineParts parts)
 
     /// <summary>
     /// Returns whether an app may have timers. Returns false only for a deployed app that declares no
-    /// timers and has no partitions on this node.
+    /// timers, and whose timers this node neither owns nor stores.
     /// </summary>
     private bool HasTimers(string app) =>
-        MayDeclareTimers(app) || parts.Engine.PartitionsOf(app).Count > 0;
+        MayDeclareTimers(app)
+        || parts.Engine.PartitionsOf(app).Count > 0
+        || parts.Remote?.StoresDeclarationsOf(app) == true;
 
     private bool MayDeclareTimers(string app) =>
         !parts.Catalog.Current.Apps.TryGetValue(app, out var deployed)
@@ -139,6 +142,11 @@ internal sealed class TimerSetup(DeadlineParts parts)
             return true;
         }
 
+        if (!isLocal && MayDeclareTimers(manifest.Name))
+        {
+            Watch(manifest.Name);
+        }
+
         if (isLocal && !parts.IsServed(home))
         {
             // The app's partition is not available yet, so set up the timers later. Do not wait here:
@@ -148,23 +156,29 @@ internal sealed class TimerSetup(DeadlineParts parts)
 
         var declared = manifest
             .Functions.Where(function => function.Timer is not null)
+            .Where(function => !function.FormerNames.Add(function.Name).Any(IsOfOtherProgram))
             .ToDictionary(
                 function => function.Name,
-                function => new TimerRecord { Function = function.Name, When = function.Timer! },
+                function => new TimerRecord
+                {
+                    Function = function.Name,
+                    When = function.Timer!,
+                    Program = parts.Remote?.Program,
+                },
                 StringComparer.Ordinal
             );
-        var warnings = parts.Catalog.Current.Plugins.Find<DialectWarnings>();
-        foreach (var (name, timer) in declared)
-        {
-            warnings?.Check(new(manifest.Name, name), timer.When);
-        }
-
         var commit = new Commit();
         await foreach (var entry in TimerScan.ReadAsync(parts.Engine, home, "timer/d/"))
         {
             var name = TimerKeys.NameOf(entry.Key.Span);
+            var stored = TimerRecord.Decode(entry.Value.Span);
             if (!declared.TryGetValue(name, out var wanted))
             {
+                if (IsOfOtherProgram(name) || IsOfAbsentProgram(home.App, stored))
+                {
+                    continue;
+                }
+
                 if (
                     FindCurrentName(manifest, name) is { } renamed
                     && declared.Remove(renamed, out wanted)
@@ -179,9 +193,10 @@ internal sealed class TimerSetup(DeadlineParts parts)
 
                 TimerChange.Delete(commit, entry.Key.Utf8.ToArray());
             }
-            else if (TimerRecord.Decode(entry.Value.Span)?.IsSameAs(wanted) == true)
+            else if (stored?.IsSameAs(wanted) == true)
             {
                 declared.Remove(name);
+                Renew(commit, entry, stored, wanted);
             }
             else
             {
@@ -196,6 +211,51 @@ internal sealed class TimerSetup(DeadlineParts parts)
         }
 
         return await CommitAsync(home, commit);
+
+        bool IsOfOtherProgram(string function) =>
+            parts.Remote?.IsTimerOfOtherProgram(new(manifest.Name, function)) == true;
+    }
+
+    /// <summary>Returns whether a timer waits for another program, whose hosts may be restarting.</summary>
+    private bool IsOfAbsentProgram(string app, TimerRecord? timer) =>
+        timer is { Program: { } program }
+        && parts.Remote is { } remote
+        && program != remote.Program
+        && !parts.Catalog.Current.TryFind(app, timer.Function, out _)
+        && parts.NowMs - timer.NextMs < TimerLimits.AbsentProgramRetention.TotalMilliseconds;
+
+    /// <summary>Stores the spelling and the program of an unchanged timer, if they differ.</summary>
+    private static void Renew(Commit commit, KvEntry entry, TimerRecord stored, TimerRecord wanted)
+    {
+        var renewed = stored.RenewedBy(wanted).Encode();
+        if (!renewed.AsSpan().SequenceEqual(stored.Encode()))
+        {
+            commit.RequireRevision(entry.Key.Span, entry.Number, KeyArea.System);
+            commit.Put(entry.Key.Span, renewed, KeyArea.System);
+        }
+    }
+
+    /// <summary>
+    /// Repeats the setup while another node owns the timers of an app. That node deletes the timers if it
+    /// has not seen this node yet, or runs an earlier release.
+    /// </summary>
+    private void Watch(string app)
+    {
+        if (!_watched.TryAdd(app, true))
+        {
+            return;
+        }
+
+        parts.Tasks.Recheck(async () =>
+        {
+            _watched.TryRemove(app, out _);
+            if (parts.Remote!.StoresDeclarationsOf(app))
+            {
+                await RetryAsync(app);
+            }
+
+            return false;
+        });
     }
 
     /// <summary>
@@ -217,7 +277,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
             && (known with { Function = name }).IsSameAs(wanted)
         )
         {
-            TimerChange.Move(commit, key, known with { Function = name });
+            TimerChange.Move(commit, key, known.RenewedBy(wanted) with { Function = name });
         }
         else
         {

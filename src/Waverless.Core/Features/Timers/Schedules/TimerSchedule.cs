@@ -7,6 +7,9 @@ namespace Waverless.Timers;
 /// <summary>Computes the occurrences of a timer in Unix milliseconds. Immutable.</summary>
 internal sealed class TimerSchedule
 {
+    /// <summary>The start of the year 2499, near which the cron library stops computing.</summary>
+    private const long CronEndMs = 16_693_689_600_000;
+
     /// <summary>
     /// Look-back periods in milliseconds for finding a timer's latest occurrences. The search tries
     /// each period in turn until it finds enough occurrences.
@@ -24,10 +27,14 @@ internal sealed class TimerSchedule
     private readonly long _intervalMs;
     private readonly CronExpression? _cron;
     private readonly TimeZoneInfo _zone;
+    private readonly long? _startMs;
+    private readonly long? _endMs;
 
-    private TimerSchedule(long intervalMs, CronExpression? cron, TimeZoneInfo zone)
+    private TimerSchedule(FunctionTimer timer, CronExpression? cron, TimeZoneInfo zone)
     {
-        _intervalMs = intervalMs;
+        _intervalMs = (long)(timer.Interval?.TotalMilliseconds ?? 0);
+        _startMs = timer.StartsAt?.ToUnixTimeMilliseconds();
+        _endMs = timer.EndsAt?.ToUnixTimeMilliseconds();
         _cron = cron;
         _zone = zone;
     }
@@ -57,15 +64,46 @@ internal sealed class TimerSchedule
             return false;
         }
 
-        schedule = new TimerSchedule((long)(timer.Interval?.TotalMilliseconds ?? 0), cron, zone);
+        schedule = new TimerSchedule(timer, cron, zone);
         return true;
     }
 
-    /// <summary>Returns the next occurrence after a given time, or null if there is none.</summary>
-    public long? After(long momentMs) =>
-        _cron is not null ? Cron(momentMs)
-        : _intervalMs > 0 ? momentMs + _intervalMs
-        : null;
+    /// <summary>Returns the first occurrence of a timer that is set now, like <see cref="After"/>.</summary>
+    /// <remarks>
+    /// A start that has just passed counts, because code that passes the current time means "at once".
+    /// </remarks>
+    public long? First(long nowMs) =>
+        _startMs is { } startMs && nowMs - startMs <= TimerLimits.SkipThreshold.TotalMilliseconds
+            ? Upcoming(startMs - 1)
+            : Upcoming(nowMs);
+
+    /// <summary>Like <see cref="After"/>, but for a time that need not be an occurrence.</summary>
+    public long? Upcoming(long timeMs)
+    {
+        if (_intervalMs == 0 || _startMs is not { } startMs)
+        {
+            return After(timeMs);
+        }
+
+        return timeMs < startMs ? startMs : After(timeMs - ((timeMs - startMs) % _intervalMs));
+    }
+
+    /// <summary>
+    /// Returns the occurrence that follows another one. Null if the timer does not repeat, and
+    /// <see cref="TimerRecord.NeverMs"/> if its schedule has ended.
+    /// </summary>
+    public long? After(long momentMs)
+    {
+        if (_cron is null && _intervalMs == 0)
+        {
+            return null;
+        }
+
+        var next = _cron is null
+            ? momentMs + _intervalMs
+            : Cron(Math.Max(momentMs, _startMs - 1 ?? momentMs));
+        return next <= (_endMs ?? TimerRecord.NeverMs) ? next : TimerRecord.NeverMs;
+    }
 
     /// <summary>Returns the occurrences that are due.</summary>
     /// <param name="nextMs">
@@ -78,6 +116,7 @@ internal sealed class TimerSchedule
     /// </param>
     public DueOccurrences Due(long nextMs, long nowMs, int lastMax)
     {
+        nowMs = Math.Max(nextMs, Math.Min(nowMs, _endMs ?? nowMs));
         if (_cron is null)
         {
             return DueByInterval(nextMs, nowMs, lastMax);
@@ -145,7 +184,12 @@ internal sealed class TimerSchedule
     }
 
     private long? Cron(long afterMs) =>
-        _cron!
-            .GetNextOccurrence(DateTimeOffset.FromUnixTimeMilliseconds(afterMs), _zone)
-            ?.ToUnixTimeMilliseconds();
+        afterMs >= CronEndMs
+            ? null
+            : _cron!
+                .GetNextOccurrence(
+                    DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(-1, afterMs)),
+                    _zone
+                )
+                ?.ToUnixTimeMilliseconds();
 }

@@ -88,9 +88,9 @@ internal static class TimerReader
             return null;
         }
 
-        if (CronDialects.TryTranslate(text, dialect, out var stored, out var reason))
+        if (FunctionTimer.TryByCron(text, dialect, zone, out var timer, out var reason))
         {
-            return FunctionTimer.ByUncheckedCron(stored, zone, dialect);
+            return timer;
         }
 
         context.Errors.Add(entry.Value, reason.TrimEnd('.'), Expected);
@@ -112,6 +112,7 @@ internal static class TimerReader
         var problem = $"'{entry!.Name}' is {entry.Value.Kind}";
         if (TimerSyntax.FindCronError(text) is { } reason)
         {
+            // A stored app keeps its schedule, also if a new upload would need a dialect.
             if (context.Errors.IsStored)
             {
                 return FunctionTimer.ByUncheckedCron(text, zone);

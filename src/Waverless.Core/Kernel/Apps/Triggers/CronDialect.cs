@@ -4,11 +4,15 @@ namespace Waverless.Schedules;
 public enum CronDialect
 {
     /// <summary>
-    /// Like <see cref="Waverless"/>, but the node logs a warning if Quartz reads the expression differently.
+    /// Like <see cref="Waverless"/>, but refuses an expression that Quartz or <c>crontab</c> reads
+    /// differently. The expression can also name its dialect, as in <c>quartz: 0 0 12 ? * 2</c>.
     /// </summary>
     Unspecified = 0,
 
-    /// <summary>Five fields, or six with the seconds first. Sunday is 0 or 7.</summary>
+    /// <summary>
+    /// Five fields, or six with the seconds first. Sunday is 0 or 7. The day of month and the day of week
+    /// must both match.
+    /// </summary>
     Waverless = 1,
 
     /// <summary>
@@ -17,6 +21,9 @@ public enum CronDialect
     /// </summary>
     Hangfire = 2,
 
-    /// <summary>Six fields with the seconds first, and optionally the year <c>*</c>. Sunday is 1.</summary>
+    /// <summary>
+    /// Six fields with the seconds first, and optionally the year <c>*</c>, or a macro such as <c>@daily</c>.
+    /// Sunday is 1.
+    /// </summary>
     Quartz = 3,
 }

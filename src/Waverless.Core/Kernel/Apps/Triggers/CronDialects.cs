@@ -10,6 +10,33 @@ internal static class CronDialects
     /// <summary>The stored form of each expression that never matches.</summary>
     public const string Never = "0 0 31 2 *";
 
+    private static readonly string[] QuartzMacros =
+    [
+        "@yearly",
+        "@annually",
+        "@monthly",
+        "@weekly",
+        "@daily",
+        "@midnight",
+        "@hourly",
+    ];
+
+    /// <summary>Splits a text such as <c>quartz: 0 0 12 ? * 2</c>. The dialect is optional.</summary>
+    public static (CronDialect Dialect, string Expression) Split(string text)
+    {
+        var parts = text.Split(':', 2);
+        var dialect = parts[0].Trim().ToUpperInvariant() switch
+        {
+            "WAVERLESS" => CronDialect.Waverless,
+            "HANGFIRE" => CronDialect.Hangfire,
+            "QUARTZ" => CronDialect.Quartz,
+            _ => CronDialect.Unspecified,
+        };
+        return dialect == CronDialect.Unspecified || parts.Length == 1
+            ? (CronDialect.Unspecified, text)
+            : (dialect, parts[1].Trim());
+    }
+
     public static bool TryTranslate(
         string expression,
         CronDialect dialect,
@@ -25,7 +52,15 @@ internal static class CronDialects
 
         if (dialect != CronDialect.Hangfire)
         {
-            return CronSyntax.TryParse(expression, out _, out reason);
+            if (
+                CronSyntax.TryParse(expression, out _, out reason)
+                && dialect == CronDialect.Unspecified
+            )
+            {
+                reason = FindAmbiguity(expression);
+            }
+
+            return reason is null;
         }
 
         stored = ExpandMacro(expression);
@@ -38,8 +73,25 @@ internal static class CronDialects
         return true;
     }
 
+    /// <summary>Returns why a valid expression needs a dialect. Null if all dialects agree.</summary>
+    public static string? FindAmbiguity(string expression)
+    {
+        if (CronSyntax.Fields(expression) is [.., not ("*" or "?"), _, not ("*" or "?")])
+        {
+            return $"The cron expression '{expression}' needs a dialect, because it has a day of month and "
+                + "a day of week. Waverless and Hangfire run it when both match, and crontab when either "
+                + $"matches. For both, write 'waverless: {expression}'. For either, use two timers.";
+        }
+
+        return DiffersInQuartz(expression)
+            ? $"The cron expression '{expression}' needs a dialect, because it has other occurrences in "
+                + $"Quartz, where Sunday is 1, for example. Write 'waverless: {expression}' or "
+                + $"'quartz: {expression}', or name its CronDialect."
+            : null;
+    }
+
     /// <summary>Returns whether Quartz accepts a valid expression too, but has other occurrences.</summary>
-    public static bool IsAmbiguous(string expression)
+    private static bool DiffersInQuartz(string expression)
     {
         var quartz = QuartzCron.Translate(CronSyntax.Fields(expression));
         return quartz.IsInexact
@@ -63,6 +115,13 @@ internal static class CronDialects
         [NotNullWhen(false)] out string? reason
     )
     {
+        if (QuartzMacros.Contains(expression.Trim(), StringComparer.OrdinalIgnoreCase))
+        {
+            stored = ExpandMacro(expression);
+            reason = null;
+            return true;
+        }
+
         (stored, reason) = QuartzCron.Translate(CronSyntax.Fields(expression));
         if (stored is not null && CronSyntax.TryParse(stored, out _, out reason))
         {

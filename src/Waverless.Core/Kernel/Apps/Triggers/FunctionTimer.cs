@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Waverless.Schedules;
 
@@ -7,7 +8,7 @@ namespace Waverless.Apps;
 /// A timer that starts a function. Exactly one of <see cref="Interval"/>, <see cref="Cron"/> and
 /// <see cref="At"/> is set. Immutable.
 /// </summary>
-public sealed record FunctionTimer
+public sealed partial record FunctionTimer
 {
     /// <summary>Shortest allowed interval.</summary>
     public static readonly TimeSpan IntervalMin = TimeSpan.FromMilliseconds(100);
@@ -20,10 +21,8 @@ public sealed record FunctionTimer
     /// <summary>Whether the cron expression never matches.</summary>
     internal bool IsNever => Cron == CronDialects.Never;
 
-    /// <summary>Whether the declaration has named a dialect. False for a timer from the store.</summary>
-    internal bool HasDialect => Origin.HasDialect;
-
-    private Declaration Origin { get; init; }
+    /// <summary>The cron expression as it was given.</summary>
+    internal CronSource Source { get; init; }
 
     /// <summary>
     /// Time between two runs, in whole milliseconds. Null if the timer has no interval.
@@ -35,6 +34,48 @@ public sealed record FunctionTimer
     /// the timer does not use cron.
     /// </summary>
     public string? Cron { get; internal init; }
+
+    /// <summary>
+    /// Cron expression as it was given, for showing and editing. Null if the timer does not use cron.
+    /// </summary>
+    /// <remarks>Takes no part in equality, like <see cref="Dialect"/>.</remarks>
+    public string? Expression => Source.Text ?? Cron;
+
+    /// <summary>
+    /// Dialect of <see cref="Expression"/>. Unspecified if none was named and the expression needs none.
+    /// </summary>
+    public CronDialect Dialect =>
+        this switch
+        {
+            { Source.Dialect: not CronDialect.Unspecified } => Source.Dialect,
+
+            // Earlier releases have stored no dialect.
+            { IsNever: true } => CronDialect.Hangfire,
+            { Cron: { } cron } when CronDialects.FindAmbiguity(cron) is not null =>
+                CronDialect.Waverless,
+            _ => CronDialect.Unspecified,
+        };
+
+    /// <summary>
+    /// Earliest time of an occurrence, in whole milliseconds. The occurrences of an interval are this time
+    /// and every interval after it. Only for a timer that repeats.
+    /// </summary>
+    /// <value>Default: null. The schedule starts when the timer is set.</value>
+    public DateTimeOffset? StartsAt
+    {
+        get;
+        init => field = ToMilliseconds(value);
+    }
+
+    /// <summary>
+    /// Latest time of an occurrence, in whole milliseconds. Only for a timer that repeats.
+    /// </summary>
+    /// <value>Default: null. The schedule does not end.</value>
+    public DateTimeOffset? EndsAt
+    {
+        get;
+        init => field = ToMilliseconds(value);
+    }
 
     /// <summary>
     /// Time of the only run, in whole milliseconds. Null if the timer runs more than once.
@@ -55,6 +96,7 @@ public sealed record FunctionTimer
     public MisfirePolicy Misfire { get; init; }
 
     /// <summary>Whether a run may start while the previous run is still in progress.</summary>
+    /// <remarks>While an occurrence waits to start, the timer queues no further one.</remarks>
     /// <value>Default: false. The next run waits until the previous one has ended.</value>
     public bool MayOverlap { get; init; }
 
@@ -82,15 +124,15 @@ public sealed record FunctionTimer
     /// <param name="expression">
     /// Cron expression in the syntax of the Cronos library. It has five fields (minute, hour, day
     /// of month, month, day of week), or six if it starts with a field for seconds. Fields are
-    /// separated by spaces.
+    /// separated by spaces. The name of a dialect can precede them, as in <c>quartz: 0 0 12 ? * 2</c>.
     /// </param>
     /// <param name="zone">
     /// IANA name of the expression's time zone. A Windows time zone name is converted to the IANA
     /// name.
     /// </param>
     /// <exception cref="ArgumentException">
-    /// The expression is not valid or never fires, or the time zone is unknown. The message
-    /// contains the reason.
+    /// The expression is not valid, never fires or needs a dialect, or the time zone is unknown. The
+    /// message contains the reason.
     /// </exception>
     public static FunctionTimer ByCron(string expression, string zone = CronSyntax.Utc) =>
         ByCron(expression, CronDialect.Unspecified, zone);
@@ -120,18 +162,45 @@ public sealed record FunctionTimer
         }
 
         return
-            CronDialects.TryTranslate(expression, dialect, out var stored, out var reason)
+            TryByCron(expression, dialect, zone, out var timer, out var reason)
             && CronSyntax.TryFindZone(zone, out _, out reason)
-            ? ByUncheckedCron(stored, zone, dialect)
+            ? timer
             : throw new ArgumentException(reason);
     }
 
-    /// <summary>Creates a timer from a translated expression, even if this node cannot read it.</summary>
-    internal static FunctionTimer ByUncheckedCron(
-        string expression,
+    /// <summary>Creates a timer from the text that a user has given, without checking its zone.</summary>
+    internal static bool TryByCron(
+        string text,
+        CronDialect dialect,
         string zone,
-        CronDialect dialect = default
+        [NotNullWhen(true)] out FunctionTimer? timer,
+        [NotNullWhen(false)] out string? reason
     )
+    {
+        timer = null;
+        var (named, expression) = CronDialects.Split(text);
+        if (dialect == CronDialect.Unspecified)
+        {
+            dialect = named;
+        }
+        else if (named != CronDialect.Unspecified && named != dialect)
+        {
+            reason = $"The cron expression '{text}' also has the dialect {dialect}. Remove one.";
+            return false;
+        }
+
+        if (!CronDialects.TryTranslate(expression, dialect, out var stored, out reason))
+        {
+            return false;
+        }
+
+        timer = ByUncheckedCron(stored, zone);
+        timer = timer with { Source = new(text == timer.Cron ? null : text, dialect) };
+        return true;
+    }
+
+    /// <summary>Creates a timer from a translated expression, even if this node cannot read it.</summary>
+    internal static FunctionTimer ByUncheckedCron(string expression, string zone)
     {
         var iana = CronSyntax.IanaName(zone);
         return new FunctionTimer
@@ -139,7 +208,6 @@ public sealed record FunctionTimer
             Cron = CronSyntax.Normalize(expression),
             Zone = iana,
             WindowsZone = iana == zone ? null : zone,
-            Origin = new(HasDialect: dialect != CronDialect.Unspecified),
         };
     }
 
@@ -170,18 +238,44 @@ public sealed record FunctionTimer
     {
         var text =
             Interval is { } interval ? Reading.DurationSyntax.Format(interval)
-            : At is { } moment ? moment.UtcDateTime.ToString("O", CultureInfo.InvariantCulture)
+            : At is { } moment ? Format(moment)
             : Cron!;
         text += zone == CronSyntax.Utc ? "" : $" {zone}";
+        text += StartsAt is { } start ? $" from {Format(start)}" : "";
+        text += EndsAt is { } end ? $" until {Format(end)}" : "";
         text += Misfire == MisfirePolicy.Last ? "" : $" misfire {Misfire}";
         return text + (MayOverlap ? " overlap" : "");
     }
 
-    /// <summary>Is not stored, so it must not make a timer differ from its stored copy.</summary>
-    private readonly record struct Declaration(bool HasDialect)
+    /// <summary>Returns why the first and the last date are invalid. Null if they are valid.</summary>
+    internal string? FindDateError()
     {
-        public bool Equals(Declaration other) => true;
+        if (At is not null && (StartsAt ?? EndsAt) is not null)
+        {
+            return "A timer that fires once cannot have StartsAt or EndsAt. Remove them.";
+        }
 
-        public override int GetHashCode() => 0;
+        return EndsAt < StartsAt
+            ? $"The timer ends at {Format(EndsAt.Value)}, before it starts at {Format(StartsAt.Value)}. "
+                + "Correct StartsAt or EndsAt."
+            : null;
     }
+
+    private static DateTimeOffset? ToMilliseconds(DateTimeOffset? time) =>
+        time is { } given
+            ? DateTimeOffset.FromUnixTimeMilliseconds(given.ToUnixTimeMilliseconds())
+            : null;
+
+    private static string Format(DateTimeOffset time) =>
+        time.UtcDateTime.ToString("O", CultureInfo.InvariantCulture);
+}
+
+/// <summary>The spelling of a schedule, which must not make two timers differ.</summary>
+/// <param name="Text">The given text. Null if it equals the translated expression.</param>
+/// <param name="Dialect">The named dialect.</param>
+internal readonly record struct CronSource(string? Text, CronDialect Dialect)
+{
+    public bool Equals(CronSource other) => true;
+
+    public override int GetHashCode() => 0;
 }

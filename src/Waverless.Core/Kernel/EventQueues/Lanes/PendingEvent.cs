@@ -165,13 +165,14 @@ internal sealed class PendingEvent
     /// </remarks>
     public void ScopeOrder(PartitionKeySource? source, bool hasTenants)
     {
-        // The ordering key of a receiver is its id, which is unique in the whole app.
+        // The ordering key of a receiver is its id, which is unique in the whole app. A timer looks its
+        // events up by their stored key.
         if (
             (source is not null || hasTenants)
             && OrderScope is null
             && IsOrdered
             && Record.Kind == EventKind.Message
-            && !Record.Has(EventTraits.Addressed)
+            && !Record.Has(EventTraits.Addressed | EventTraits.Findable)
             && (source?.InEvent(Record) ?? Record.PartitionKey ?? Record.Context.Baggage.Tenant)
                 is { } key
         )

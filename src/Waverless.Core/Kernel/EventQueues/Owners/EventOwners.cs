@@ -25,6 +25,14 @@ internal sealed class EventOwners(Plugins plugins)
 
     public string? NameOf(PendingEvent pending) => Of(pending)?.NameOf(pending);
 
+    /// <summary>Returns whether a sweep for some owners must check an event.</summary>
+    public bool IsOfAny(PendingEvent pending, HashSet<string> names) =>
+        Of(pending) is { } owner
+        && (
+            (owner.NameOf(pending) is { } name && names.Contains(name))
+            || (owner.SourceOf(pending) is { } source && names.Contains(source))
+        );
+
     /// <summary>Returns the commit that deletes an event whose owner has ended. Otherwise null.</summary>
     public async ValueTask<Commit?> FindEndAsync(FunctionLane lane, PendingEvent pending)
     {

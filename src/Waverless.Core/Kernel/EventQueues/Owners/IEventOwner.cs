@@ -15,6 +15,9 @@ internal interface IEventOwner : IPlugin
     /// <summary>Returns the name by which a sweep finds an event. Null if the event always runs.</summary>
     string? NameOf(PendingEvent pending);
 
+    /// <summary>Returns the name of further work that can end the event. Null if there is none.</summary>
+    string? SourceOf(PendingEvent pending) => null;
+
     /// <summary>
     /// Returns null if the event may run. Otherwise, returns a new commit with the changes that accompany
     /// the deletion of the event, such as a reply, and without conditions. At most one takes effect.

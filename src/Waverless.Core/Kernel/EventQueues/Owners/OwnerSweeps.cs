@@ -79,11 +79,7 @@ internal sealed class OwnerSweeps(EventParts parts, EventQueues queues, EventOwn
                 var lanes = queues.Find(partition)?.Lanes.Where(lane => IsOf(lane, where)) ?? [];
                 foreach (var lane in lanes.OrderBy(lane => lane.Function, StringComparer.Ordinal))
                 {
-                    await SweepAsync(
-                        lane,
-                        where,
-                        one => owners.NameOf(one) is { } name && names.Contains(name)
-                    );
+                    await SweepAsync(lane, where, one => owners.IsOfAny(one, names));
                 }
             }
         }

@@ -27,6 +27,9 @@ internal sealed class EventQueues(
 
     public FlowRules Rules => parts.Rules;
 
+    /// <inheritdoc cref="EventParts.Remote"/>
+    public IRemoteFunctions? Remote => parts.Remote;
+
     public EventMemory Memory => parts.Memory;
 
     public IEnumerable<PartitionInbox> Inboxes => _inboxes.Values;

@@ -10,14 +10,31 @@ namespace Waverless.Events;
 /// </summary>
 internal interface IRemoteFunctions
 {
+    /// <summary>Name of this node's program, which all its versions share.</summary>
+    string Program { get; }
+
     /// <summary>Returns whether another running node has a function, or may have it.</summary>
     bool Exists(FunctionAddress function);
 
+    /// <summary>Returns whether another running node has a function whose timers enqueue jobs.</summary>
+    bool IsJob(FunctionAddress function);
+
     /// <summary>
     /// Returns whether this node must store the declared records of an app although another node owns
-    /// them, because that node does not have the app.
+    /// them, because that node does not have the app or runs another program.
     /// </summary>
     bool StoresDeclarationsOf(string app);
+
+    /// <summary>
+    /// Returns whether a running node of another program decides about the declared timer of a function.
+    /// </summary>
+    bool IsTimerOfOtherProgram(FunctionAddress function);
+
+    /// <summary>Returns whether a node runs a version of an app that is newer than this node's.</summary>
+    /// <param name="app">Name of the app.</param>
+    /// <param name="version">Hash of the version.</param>
+    /// <param name="own">Hash of this node's version.</param>
+    bool RunsNewer(string app, string version, string own);
 
     /// <summary>Runs an event on a node that has its function.</summary>
     /// <param name="function">Function to run.</param>

@@ -47,6 +47,12 @@ internal sealed class LaneSpill(
     public bool HasKey(KvKey key) =>
         queue.Keys.Find(key) is not null || _findable?.Contains(key) == true;
 
+    /// <summary>Like <see cref="HasKey"/>, but false once the key's first event has started.</summary>
+    public bool HasUnstarted(KvKey key) =>
+        queue.Keys.Find(key) is { IsHeld: true } chain
+            ? chain is { IsReady: true, Head.Record.Attempt: 0 }
+            : HasKey(key);
+
     /// <summary>Adds the partition key of a message to its ordering key.</summary>
     public void Scope(PendingEvent pending)
     {

@@ -172,10 +172,19 @@ public sealed record EventRecord
         }
     }
 
+    /// <summary>Whether a timer has created the event, which can also be a message.</summary>
+    /// <remarks>The ordering key is then the timer's key, after a number if runs may overlap.</remarks>
+    internal bool IsOccurrence =>
+        Kind == EventKind.Timer
+        || (
+            StartedBy?.StartsWith("timer\n", StringComparison.Ordinal) == true
+            && OrderingKey.Span.TrimStart("0123456789"u8).StartsWith("timer/"u8)
+        );
+
     /// <summary>Returns whether the event has any of the traits.</summary>
     internal bool Has(EventTraits traits) =>
         (Kind == EventKind.Message && EventHeaders.Has(Key.Span, traits))
-        || (Kind == EventKind.Timer && (traits & EventTraits.Findable) != 0)
+        || ((traits & EventTraits.Findable) != 0 && IsOccurrence)
         || (Timing is not null && (Timing.Traits & traits) != 0);
 
     /// <summary>Returns the record with a partition key. The same instance for null or its own key.</summary>

@@ -463,6 +463,8 @@ export interface Timer {
   /** True if the timer, its function, its app or its key is paused. */
   paused?: boolean;
   tenant?: string;
+  /** Occurrences that have started no run since the timer was set. Absent if none. */
+  missed?: number;
 }
 
 export interface Firing { invocation: string; started: string; outcome: string }

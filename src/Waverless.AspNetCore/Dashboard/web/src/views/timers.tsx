@@ -75,7 +75,7 @@ const actions = (onDone: () => void): Column<Timer> => ({
     ),
 });
 
-const isNever = (timer: Timer): boolean => timer.schedule === 'never';
+const isNever = (timer: Timer): boolean => timer.next.startsWith('9999');
 
 const Next = ({ timer }: { timer: Timer }) =>
   isNever(timer) ? <>never</> : <When time={timer.next} />;
@@ -114,6 +114,12 @@ const columns: Column<Timer>[] = [
       ) : (
         none
       ),
+  },
+  {
+    head: 'Missed',
+    width: '80px',
+    minor: true,
+    cell: ({ missed }) => (missed ? <Badge tone="warning">{missed}</Badge> : none),
   },
 ];
 

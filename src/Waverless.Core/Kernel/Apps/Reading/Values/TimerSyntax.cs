@@ -1,3 +1,5 @@
+using Waverless.Schedules;
+
 namespace Waverless.Apps.Reading;
 
 /// <summary>Parses intervals such as <c>30s</c> and cron expressions.</summary>
@@ -21,8 +23,8 @@ internal static class TimerSyntax
                 : null;
         }
 
-        return CronSyntax.TryParse(text, out _, out _)
-            ? FunctionTimer.ByUncheckedCron(text, zone)
+        return FunctionTimer.TryByCron(text, CronDialect.Unspecified, zone, out var timer, out _)
+            ? timer
             : null;
     }
 
@@ -31,8 +33,17 @@ internal static class TimerSyntax
     /// look like cron.
     /// </summary>
     public static string? FindCronError(string text) =>
-        text.AsSpan().Count(' ') >= CronFieldsMin - 1
-        && !CronSyntax.TryParse(text, out _, out var reason)
+        (
+            text.AsSpan().Count(' ') >= CronFieldsMin - 1
+            || CronDialects.Split(text).Expression != text
+        )
+        && !FunctionTimer.TryByCron(
+            text,
+            CronDialect.Unspecified,
+            CronSyntax.Utc,
+            out _,
+            out var reason
+        )
             ? reason
             : null;
 }
