@@ -326,7 +326,7 @@ internal readonly struct ManifestEditor(FunctionAddress address, FunctionManifes
         }
 
         Defined(misfire, "a misfire policy; expected Last, Skip or All");
-        Defined(dialect, "a cron dialect; expected Waverless, Hangfire or Quartz");
+        Defined(dialect, "a cron dialect; expected Waverless, Hangfire, Quartz or Crontab");
         if (dialect != CronDialect.Unspecified)
         {
             return FunctionTimer.TryByCron(schedule, dialect, zone, out var cron, out reason)

@@ -144,7 +144,7 @@ public sealed class ManifestKeyTests
         ["Quota.output"] = "fns: {f: }\nquota: {«output: 1MiB»}",
         ["Timer.every"] = "fns: {f: {«timer: {every: 1s}»}}",
         ["Timer.cron"] = "fns: {f: {«timer: {cron: 0 3 * * *}»}}",
-        ["Timer.dialect"] = "fns: {f: {timer: {cron: 0 0 3 * * 2«, dialect: quartz»}}}",
+        ["Timer.dialect"] = "fns: {f: {timer: {cron: 0 0 3 ? * MON«, dialect: quartz»}}}",
         ["Timer.zone"] = "fns: {f: {timer: {cron: 0 3 * * *«, zone: Europe/Berlin»}}}",
         ["Timer.misfire"] = "fns: {f: {timer: {every: 1s«, misfire: skip»}}}",
         ["Timer.overlap"] = "fns: {f: {timer: {every: 1s«, overlap: true»}}}",

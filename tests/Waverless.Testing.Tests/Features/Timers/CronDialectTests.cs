@@ -113,6 +113,9 @@ public sealed class CronDialectTests
     [InlineData("quartz:0 0 12 ? * 2", CronDialect.Quartz, false)]
     [InlineData("hangfire: @daily", CronDialect.Unspecified, false)]
     [InlineData("@weekly", CronDialect.Quartz, false)]
+    [InlineData("@weekly", CronDialect.Crontab, false)]
+    [InlineData("crontab: 0 9 1 * MON", CronDialect.Unspecified, false)]
+    [InlineData("0 9 */2 * MON", CronDialect.Crontab, false)]
     [InlineData(" 0  9 1 * ?", CronDialect.Unspecified, false)]
     [InlineData("0 12 * * 2", CronDialect.Unspecified, false)]
     [InlineData("0 0 12 * * 0", CronDialect.Unspecified, false)]
@@ -162,6 +165,14 @@ public sealed class CronDialectTests
             one => Assert.Equal(when, FunctionTimer.ByCron(one.Expression!, one.Dialect))
         );
     }
+
+    [Theory]
+    [InlineData("0 0 9 1 * MON")]
+    [InlineData("0 9 ? * MON")]
+    [InlineData("0 9 32 * MON")]
+    [InlineData("@reboot")]
+    public void An_invalid_crontab_line_is_refused(string text) =>
+        Assert.Throws<ArgumentException>(() => FunctionTimer.ByCron(text, CronDialect.Crontab));
 
     [Fact]
     public void An_expression_cannot_have_two_dialects() =>

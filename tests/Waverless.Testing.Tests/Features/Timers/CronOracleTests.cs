@@ -111,6 +111,35 @@ public sealed class CronOracleTests
             );
 
     [Fact]
+    public void A_crontab_line_runs_on_its_days_of_month_and_on_its_days_of_week() =>
+        Gen.Select(Gen.Int[1, 31].Array[1, 3], Gen.Int[1, 12], Gen.Int[0, 7].Array[1, 3], Start)
+            .Seeded()
+            .Sample(
+                (days, month, weekdays, start) =>
+                {
+                    var text = $"0 9 {string.Join(',', days)} {month} {string.Join(',', weekdays)}";
+                    var expected = Enumerable
+                        .Range(0, 2_000)
+                        .Select(offset => start.Date.AddDays(offset).AddHours(9))
+                        .Where(time => time > start && time.Month == month)
+                        .Where(time =>
+                            days.Contains(time.Day)
+                            || weekdays.Any(one => one % 7 == (int)time.DayOfWeek)
+                        );
+
+                    var found = FunctionTimer
+                        .ByCron(text, CronDialect.Crontab)
+                        .GetOccurrences(start, Occurrences);
+
+                    Assert.Equal(
+                        expected.Take(Occurrences),
+                        found.Select(time => time.UtcDateTime)
+                    );
+                },
+                iter: Samples / 10
+            );
+
+    [Fact]
     public void A_Hangfire_expression_keeps_its_occurrences()
     {
         var macros = OneOf(

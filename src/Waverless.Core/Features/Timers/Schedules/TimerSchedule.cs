@@ -25,12 +25,12 @@ internal sealed class TimerSchedule
     ];
 
     private readonly long _intervalMs;
-    private readonly CronExpression? _cron;
+    private readonly List<CronExpression>? _cron;
     private readonly TimeZoneInfo _zone;
     private readonly long? _startMs;
     private readonly long? _endMs;
 
-    private TimerSchedule(FunctionTimer timer, CronExpression? cron, TimeZoneInfo zone)
+    private TimerSchedule(FunctionTimer timer, List<CronExpression>? cron, TimeZoneInfo zone)
     {
         _intervalMs = (long)(timer.Interval?.TotalMilliseconds ?? 0);
         _startMs = timer.StartsAt?.ToUnixTimeMilliseconds();
@@ -51,17 +51,25 @@ internal sealed class TimerSchedule
     {
         schedule = null;
         reason = null;
-        CronExpression? cron = null;
+        List<CronExpression>? cron = null;
         var zone = TimeZoneInfo.Utc;
-        if (
-            timer is { Cron: { } expression, IsNever: false }
-            && !(
-                CronSyntax.TryParse(expression, out cron, out reason)
-                && CronSyntax.TryFindZone(timer.Zone, out zone, out reason)
-            )
-        )
+        if (timer is { Cron: { } expression, IsNever: false })
         {
-            return false;
+            cron = [];
+            foreach (var alternative in expression.Split(CronDialects.Or))
+            {
+                if (!CronSyntax.TryParse(alternative, out var parsed, out reason))
+                {
+                    return false;
+                }
+
+                cron.Add(parsed);
+            }
+
+            if (!CronSyntax.TryFindZone(timer.Zone, out zone, out reason))
+            {
+                return false;
+            }
         }
 
         schedule = new TimerSchedule(timer, cron, zone);
@@ -183,13 +191,21 @@ internal sealed class TimerSchedule
         return last;
     }
 
-    private long? Cron(long afterMs) =>
-        afterMs >= CronEndMs
-            ? null
-            : _cron!
-                .GetNextOccurrence(
-                    DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(-1, afterMs)),
-                    _zone
-                )
-                ?.ToUnixTimeMilliseconds();
+    private long? Cron(long afterMs)
+    {
+        if (afterMs >= CronEndMs)
+        {
+            return null;
+        }
+
+        var after = DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(-1, afterMs));
+        DateTimeOffset? first = null;
+        foreach (var cron in _cron!)
+        {
+            var next = cron.GetNextOccurrence(after, _zone);
+            first = first is null || next < first ? next : first;
+        }
+
+        return first?.ToUnixTimeMilliseconds();
+    }
 }

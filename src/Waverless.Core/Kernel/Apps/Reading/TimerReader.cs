@@ -44,7 +44,7 @@ internal static class TimerReader
             errors.Add(unused.Key, "'zone' has no effect on an interval", "'cron', or no 'zone'");
         }
 
-        var dialect = scalars.Word(fields["dialect"], "waverless", "hangfire", "quartz");
+        var dialect = scalars.Word(fields["dialect"], "waverless", "hangfire", "quartz", "crontab");
         if (fields["dialect"] is { } named && fields["cron"] is null)
         {
             errors.Add(

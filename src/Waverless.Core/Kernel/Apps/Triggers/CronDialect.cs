@@ -26,4 +26,10 @@ public enum CronDialect
     /// Sunday is 1.
     /// </summary>
     Quartz = 3,
+
+    /// <summary>
+    /// Five fields, or a macro such as <c>@daily</c>. Either the day of month or the day of week must match,
+    /// unless one of them begins with <c>*</c>.
+    /// </summary>
+    Crontab = 4,
 }

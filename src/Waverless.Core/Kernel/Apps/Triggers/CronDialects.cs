@@ -10,7 +10,12 @@ internal static class CronDialects
     /// <summary>The stored form of each expression that never matches.</summary>
     public const string Never = "0 0 31 2 *";
 
-    private static readonly string[] QuartzMacros =
+    /// <summary>Separates two stored expressions, either of which must match.</summary>
+    /// <remarks>Release 1.4.0 cannot read such a schedule, so its timer waits there.</remarks>
+    public const string Or = " | ";
+
+    /// <summary>The macros of crontab and of Quartz 4.</summary>
+    private static readonly string[] Macros =
     [
         "@yearly",
         "@annually",
@@ -30,6 +35,7 @@ internal static class CronDialects
             "WAVERLESS" => CronDialect.Waverless,
             "HANGFIRE" => CronDialect.Hangfire,
             "QUARTZ" => CronDialect.Quartz,
+            "CRONTAB" => CronDialect.Crontab,
             _ => CronDialect.Unspecified,
         };
         return dialect == CronDialect.Unspecified || parts.Length == 1
@@ -45,6 +51,21 @@ internal static class CronDialects
     )
     {
         stored = expression;
+        if (
+            dialect is CronDialect.Quartz or CronDialect.Crontab
+            && Macros.Contains(expression.Trim(), StringComparer.OrdinalIgnoreCase)
+        )
+        {
+            stored = ExpandMacro(expression);
+            reason = null;
+            return true;
+        }
+
+        if (dialect == CronDialect.Crontab)
+        {
+            return TryTranslateCrontab(expression, out stored, out reason);
+        }
+
         if (dialect == CronDialect.Quartz)
         {
             return TryTranslateQuartz(expression, out stored, out reason);
@@ -79,8 +100,8 @@ internal static class CronDialects
         if (CronSyntax.Fields(expression) is [.., not ("*" or "?"), _, not ("*" or "?")])
         {
             return $"The cron expression '{expression}' needs a dialect, because it has a day of month and "
-                + "a day of week. Waverless and Hangfire run it when both match, and crontab when either "
-                + $"matches. For both, write 'waverless: {expression}'. For either, use two timers.";
+                + $"a day of week. Write 'waverless: {expression}' if both must match, or "
+                + $"'crontab: {expression}' if either is enough.";
         }
 
         return DiffersInQuartz(expression)
@@ -109,19 +130,55 @@ internal static class CronDialects
             ? cron.ToString()
             : expression;
 
+    private static bool TryTranslateCrontab(
+        string expression,
+        [NotNullWhen(true)] out string? stored,
+        [NotNullWhen(false)] out string? reason
+    )
+    {
+        stored = expression;
+        if (
+            CronSyntax.Fields(expression)
+            is not [var minute, var hour, var day, var month, var weekday]
+        )
+        {
+            reason =
+                $"The crontab expression '{expression}' must have 5 fields. Correct it, or name its dialect.";
+            return false;
+        }
+
+        if (day.StartsWith('*') || weekday.StartsWith('*'))
+        {
+            return CronSyntax.TryParse(expression, out _, out reason);
+        }
+
+        if (day == "?" || weekday == "?")
+        {
+            reason = $"The crontab expression '{expression}' has a '?'. Write '*' instead.";
+            return false;
+        }
+
+        var byDay = $"{minute} {hour} {day} {month} *";
+        var byWeekday = $"{minute} {hour} * {month} {weekday}";
+        if (
+            !CronSyntax.TryRead(expression, out _, out reason)
+            || !CronSyntax.TryParse(byWeekday, out _, out reason)
+        )
+        {
+            return false;
+        }
+
+        // The months can lack the day, such as February 30.
+        stored = CronSyntax.TryParse(byDay, out _, out _) ? byDay + Or + byWeekday : byWeekday;
+        return true;
+    }
+
     private static bool TryTranslateQuartz(
         string expression,
         [NotNullWhen(true)] out string? stored,
         [NotNullWhen(false)] out string? reason
     )
     {
-        if (QuartzMacros.Contains(expression.Trim(), StringComparer.OrdinalIgnoreCase))
-        {
-            stored = ExpandMacro(expression);
-            reason = null;
-            return true;
-        }
-
         (stored, reason) = QuartzCron.Translate(CronSyntax.Fields(expression));
         if (stored is not null && CronSyntax.TryParse(stored, out _, out reason))
         {

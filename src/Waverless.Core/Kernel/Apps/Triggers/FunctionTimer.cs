@@ -31,7 +31,7 @@ public sealed partial record FunctionTimer
 
     /// <summary>
     /// Cron expression with five or six fields, translated to <see cref="CronDialect.Waverless"/>. Null if
-    /// the timer does not use cron.
+    /// the timer does not use cron. A line of crontab can become two expressions with <c>|</c> between them.
     /// </summary>
     public string? Cron { get; internal init; }
 
