@@ -12,10 +12,14 @@ internal readonly record struct DueOccurrences(IReadOnlyList<long> Last, int Mis
 {
     public static DueOccurrences None { get; } = new([], 0);
 
+    /// <summary>Returns how many of its due occurrences a timer fires for.</summary>
+    public static int KeptMax(FunctionTimer when) =>
+        when.Misfire == MisfirePolicy.All ? TimerLimits.CatchUpMax : 1;
+
     /// <summary>Adds an occurrence, and omits those that the timer's misfire policy does not keep.</summary>
     public DueOccurrences With(TimerFiring firing, FunctionTimer when)
     {
-        var kept = TimerRuns.KeptMax(when);
+        var kept = KeptMax(when);
         var omitted = Math.Max(0, Last.Count + 1 - kept);
         return new(
             [.. Last.Append(firing.Scheduled.ToUnixTimeMilliseconds()).Order().Skip(omitted)],

@@ -119,7 +119,7 @@ internal sealed class ClockCorrection(
         // The clock jumped past some occurrences. Use the timer's misfire policy to find out which of
         // them fired.
         var policy = timer.When.Misfire;
-        var lastMax = TimerRuns.KeptMax(timer.When);
+        var lastMax = DueOccurrences.KeptMax(timer.When);
         var first = schedule.Due(next, note.FirstMs, lastMax).Last[0];
         var isSkipped =
             policy == MisfirePolicy.Skip

@@ -200,7 +200,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         Commit.RequireRevision(key, number, KeyArea.System);
         RemoveAlarm(alarm);
         var policy = timer.When.Misfire;
-        var lastMax = TimerRuns.KeptMax(timer.When);
+        var lastMax = DueOccurrences.KeptMax(timer.When);
         var untilMs = timer.FiredAhead is { } ahead ? Math.Min(_nowMs, ahead.FromMs - 1) : _nowMs;
         var (moments, missed) = timer.Due ?? schedule.Due(timer.NextMs, untilMs, lastMax);
         var latest = moments[^1];

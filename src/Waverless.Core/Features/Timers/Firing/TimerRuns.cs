@@ -34,16 +34,12 @@ internal static class TimerRuns
         && timer.Length < key.Length
         && TimerKeys.IsTimer(timer);
 
-    /// <summary>Returns how many of its due occurrences a timer fires for.</summary>
-    public static int KeptMax(FunctionTimer when) =>
-        when.Misfire == MisfirePolicy.All ? TimerLimits.CatchUpMax : 1;
-
     /// <summary>Returns how many occurrences a late timer has missed so far.</summary>
     public static int CountOverdue(TimerRecord timer, long nowMs) =>
         timer is { When.At: null, IsUnscheduled: false }
         && timer.NextMs < nowMs
         && TimerSchedule.TryCreate(timer.When, out var schedule, out _)
-            ? schedule.Due(timer.NextMs, nowMs, KeptMax(timer.When)).Missed
+            ? schedule.Due(timer.NextMs, nowMs, DueOccurrences.KeptMax(timer.When)).Missed
             : 0;
 
     /// <summary>Adds to the commit that fires a timer for the last time.</summary>

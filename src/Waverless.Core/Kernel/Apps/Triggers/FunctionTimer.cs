@@ -8,7 +8,7 @@ namespace Waverless.Apps;
 /// A timer that starts a function. Exactly one of <see cref="Interval"/>, <see cref="Cron"/> and
 /// <see cref="At"/> is set. Immutable.
 /// </summary>
-public sealed partial record FunctionTimer
+public sealed record FunctionTimer
 {
     /// <summary>Shortest allowed interval.</summary>
     public static readonly TimeSpan IntervalMin = TimeSpan.FromMilliseconds(100);

@@ -2,27 +2,34 @@ using Waverless.Timers;
 
 namespace Waverless.Apps;
 
-public sealed partial record FunctionTimer
+/// <summary>Computes the occurrences of schedules.</summary>
+public static class FunctionTimerExtensions
 {
     /// <summary>Computes the next occurrences in UTC, without setting a timer.</summary>
+    /// <param name="timer">The schedule.</param>
     /// <param name="after">
-    /// The occurrences are later than this time. An interval without <see cref="StartsAt"/> counts from it.
+    /// The occurrences are later than this time. An interval without a first date counts from it.
     /// </param>
     /// <param name="count">Maximum number of occurrences. Fewer are returned if the schedule ends.</param>
     /// <exception cref="ArgumentOutOfRangeException">The count is negative.</exception>
     /// <exception cref="InvalidOperationException">
     /// The dates of the schedule are invalid, or this machine cannot read its time zone.
     /// </exception>
-    public IReadOnlyList<DateTimeOffset> GetOccurrences(DateTimeOffset after, int count)
+    public static IReadOnlyList<DateTimeOffset> GetOccurrences(
+        this FunctionTimer timer,
+        DateTimeOffset after,
+        int count
+    )
     {
+        ArgumentNullException.ThrowIfNull(timer);
         ArgumentOutOfRangeException.ThrowIfNegative(count);
-        var error = FindDateError();
-        if (error is not null || !TimerSchedule.TryCreate(this, out var schedule, out error))
+        var error = timer.FindDateError();
+        if (error is not null || !TimerSchedule.TryCreate(timer, out var schedule, out error))
         {
             throw new InvalidOperationException(error);
         }
 
-        if (At is { } only)
+        if (timer.At is { } only)
         {
             return only > after && count > 0 ? [only] : [];
         }
