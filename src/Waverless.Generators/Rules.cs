@@ -272,8 +272,15 @@ internal static class Rules
     public static readonly DiagnosticDescriptor LateCompensation = Warning(
         "WVL045",
         "A compensation uses the result of an earlier step",
-        "The compensation uses the result of '{0}', but does not count as undoing it, because '{1}' lies in "
+        "The compensation uses the result of '{0}', but is added only after '{1}', which lies in "
             + "between; declare the compensation with its step in '{2}.Compensable'"
+    );
+
+    public static readonly DiagnosticDescriptor AmbiguousTimeout = Warning(
+        "WVL115",
+        "A wait cannot return its timeout",
+        "'{0}' cannot be null, so this wait throws a TimeoutException at its timeout; wait for '{0}?', or "
+            + "use 'TryWaitForEvent'"
     );
 
     public static readonly DiagnosticDescriptor DroppedResult = Error(

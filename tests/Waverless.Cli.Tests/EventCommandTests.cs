@@ -127,6 +127,14 @@ public sealed class EventCommandTests(ToolNode node) : IClassFixture<ToolNode>
             await RejectedAsync("raise", Approve, id, "decision", "1 2")
         );
         Assert.Contains("has no step 9", await RejectedAsync("retry", Approve, id, "--step", "9"));
+        Assert.Contains(
+            "step numbers",
+            await RejectedAsync("retry", Approve, id, "--undone", "one")
+        );
+        Assert.Contains(
+            "undone step 1",
+            await RejectedAsync("retry", Approve, id, "--step", "0", "--undone", "1")
+        );
         Assert.Contains("needs a step", await RejectedAsync("retry", Approve, id, "\"milk\""));
 
         var shown = (await node.Tool.RunAsync("workflows", "show", Approve, id)).Ends(ExitCode.Ok);

@@ -87,6 +87,7 @@ public sealed class WorkflowAnalyzerTests
     )]
     [InlineData("await flow.Step(id, () => Task.WhenAll(ids.Select(i => bank.PayAsync(i))));")]
     [InlineData("await flow.Step(id, Pay);")]
+    [InlineData("await flow.WaitForEvent<bool?>(id, day); await flow.WaitForEvent<int>(id, null);")]
     [InlineData("await flow.Step(id, async () => { var n = 0; n++; s_runs += n; });")]
     [InlineData("await flow.Race(() => flow.WaitForEvent(id), () => flow.Step(id, Pay));")]
     [InlineData(

@@ -97,10 +97,16 @@ public static class WorkflowMistakes
                 "var r = await flow.Call(\"pay\"); await flow.Step(\"mail\", Pay); "
                     + "flow.OnFailure(() => flow.Call(id, r));",
                 "flow.OnFailure(() => flow.Call(id, r))",
-                "result of 'pay', but does not count as undoing it, because 'mail' lies in between; declare "
+                "result of 'pay', but is added only after 'mail', which lies in between; declare "
                     + "the compensation with its step in 'flow.Compensable'"
             },
             { "WVL027", "_ = flow.IdempotencyKey;", "flow.IdempotencyKey", "inside the step" },
+            {
+                "WVL115",
+                "await flow.WaitForEvent<bool>(id, day);",
+                "flow.WaitForEvent<bool>(id, day)",
+                "wait for 'bool?'"
+            },
             { "WVL030", "s_runs++;", "s_runs", "flow.Step" },
             {
                 "WVL031",

@@ -28,7 +28,8 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             Rules.BareCleanup,
             Rules.CleanupOrRetry,
             Rules.AmbiguousStep,
-            Rules.LateCompensation
+            Rules.LateCompensation,
+            Rules.AmbiguousTimeout
         );
 
     public override void Initialize(AnalysisContext context)
@@ -94,6 +95,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
                     ?? LostState.Check(operation, flow)
                     ?? LostSteps.Check(operation)
                     ?? LateCompensations.Check(operation, flow)
+                    ?? AmbiguousTimeouts.Check(operation)
                     ?? CheckInWorkflow(operation, code)
             );
         }

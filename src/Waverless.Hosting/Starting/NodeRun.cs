@@ -40,6 +40,7 @@ internal sealed class NodeRun(
         CallerContext.Leave();
         drain.FitShutdownTimeout(services);
         node.Execution.Workflows.FailureObserver = services.GetService<NodeProbe>()?.WorkflowFailed;
+        node.Workflows.StillFails = (run, home) => WorkflowReplay.StillFailsAsync(node, run, home);
 
         var replays = new ReplayCheck(node, node.Parts.Time);
         await start.OpenAsync(cancellationToken);

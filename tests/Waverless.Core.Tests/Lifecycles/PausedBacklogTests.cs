@@ -17,7 +17,7 @@ public sealed class PausedBacklogTests
     [InlineData(1, true)]
     [InlineData(5, false)]
     [InlineData(5, true)]
-    [ExpectsLog(LogId.EventsUnread, LogId.EventLate)]
+    [ExpectsLog(LogId.EventsUnread, LogId.EventLate, LogId.DeadLetter)]
     public void Stops_pass_the_events_that_a_pause_keeps_on_disk(int keys, bool crashes)
     {
         var sim = new Sim(keys);

@@ -17,7 +17,7 @@ public sealed class PausedWorkflowTests
     [Theory]
     [InlineData(0, "1 2 3 4")]
     [InlineData(2, "timeout")]
-    [ExpectsLog(LogId.EventLate, LogId.EventsUnread)]
+    [ExpectsLog(LogId.EventLate, LogId.EventsUnread, LogId.DeadLetter)]
     public async Task Events_from_other_keys_wait_in_order_and_race_with_the_timeout_as_without_a_pause(
         int hours,
         string expected
@@ -33,9 +33,9 @@ public sealed class PausedWorkflowTests
         Assert.Empty(_ran);
 
         await host.Flow.ResumeAsync(Acme);
-        await host.AdvanceAsync(Hour / 2);
+        await host.AdvanceAsync(Hour / 2).AllowUndeliveredEventsAsync();
         await host.Invoke("a/raise", 4);
-        await host.RunUntilIdleAsync();
+        await host.RunUntilIdleAsync().AllowUndeliveredEventsAsync();
 
         Assert.Equal(expected, string.Join(' ', _ran));
     }
@@ -119,10 +119,10 @@ public sealed class PausedWorkflowTests
                     "a/flow",
                     async (WorkflowContext flow, string _) =>
                     {
-                        var next = flow.WaitForEvent<int>("go", Hour);
+                        var next = flow.WaitForEvent<int?>("go", Hour);
                         while (await next is > 0 and var number)
                         {
-                            next = flow.WaitForEvent<int>("go", Hour);
+                            next = flow.WaitForEvent<int?>("go", Hour);
                             await RecordAsync(flow, $"{number}");
                         }
 

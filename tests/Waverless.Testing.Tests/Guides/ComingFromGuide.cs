@@ -132,9 +132,9 @@ public sealed class ComingFromGuide
         Assert.Single(host.Invocations.Of("shop/twice"));
     }
 
-    [Theory, InlineData("approval", "7"), InlineData("Approval", "0")]
-    [ExpectsLog(LogId.EventsUnread)]
-    public async Task An_early_event_waits_and_one_in_another_case_leads_to_the_default_value(
+    [Theory, InlineData("approval", "7"), InlineData("Approval", "")]
+    [ExpectsLog(LogId.EventsUnread, LogId.DeadLetter)]
+    public async Task An_early_event_waits_and_one_in_another_case_leads_to_null(
         string name,
         string result
     )
@@ -142,11 +142,11 @@ public sealed class ComingFromGuide
         await using var host = await StartFlowAsync(async flow =>
         {
             await flow.Sleep(TimeSpan.FromHours(1));
-            return $"{await flow.WaitForEvent<int>("approval", TimeSpan.FromHours(1))}";
+            return $"{await flow.WaitForEvent<int?>("approval", TimeSpan.FromHours(1))}";
         });
 
         await WorkflowsOf(host).RaiseEventAsync(Flow, "1", name, 7);
-        await host.AdvanceAsync(TimeSpan.FromHours(3));
+        await host.AdvanceAsync(TimeSpan.FromHours(3)).AllowUndeliveredEventsAsync();
 
         Assert.Equal(result, await ResultAsync(host));
     }

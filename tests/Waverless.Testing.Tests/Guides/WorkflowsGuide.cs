@@ -11,6 +11,29 @@ namespace Waverless.Testing.Guides;
 public sealed class WorkflowsGuide
 {
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
+    public async Task A_payment_is_voided_by_its_key()
+    {
+        var bank = new Bank();
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless.AddWorkflow<Claim>(
+                "claims/pay",
+                async (flow, claim) =>
+                    throw new StepFailedException((await PayOrVoidAsync(flow, bank, claim)).Id)
+            )
+        );
+
+        await host
+            .Services.GetRequiredService<IWorkflows>()
+            .StartAsync("claims/pay", new Claim("17", 100));
+        var failed = await Assert.ThrowsAsync<FailedEventsException>(() =>
+            host.RunUntilIdleAsync()
+        );
+
+        Assert.Equal($"p{Assert.Single(bank.Voided)}", Assert.Single(failed.Workflows).Error);
+    }
+
+    [Fact]
     public async Task A_claim_is_paid_after_a_decision()
     {
         var bank = new Bank();
@@ -204,6 +227,15 @@ public sealed class WorkflowsGuide
         waverless.AddFunction("ledger/book", (Payment payment) => { });
     }
 
+    private static async Task<Payment> PayOrVoidAsync(WorkflowContext flow, Bank bank, Claim claim)
+    {
+        var payment = await flow.Compensable(
+            () => flow.Step("pay", () => bank.PayAsync(claim, flow.IdempotencyKey)),
+            () => flow.Step("void", () => bank.VoidAsync(flow.UndoneIdempotencyKey))
+        );
+        return payment;
+    }
+
     [Functions("claims", Json = typeof(ApprovalJson))]
     public sealed class ClaimFunctions(Bank bank)
     {
@@ -236,6 +268,14 @@ public sealed class WorkflowsGuide
     public sealed class Bank
     {
         public List<string> Paid { get; } = [];
+
+        public List<Guid> Voided { get; } = [];
+
+        public Task VoidAsync(Guid key)
+        {
+            Voided.Add(key);
+            return Task.CompletedTask;
+        }
 
         public Task<Payment> PayAsync(Claim claim, Guid key)
         {

@@ -56,6 +56,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
                     FunctionOf(context),
                     Value(context, "id"),
                     StepOf(context),
+                    UndoneOf(context),
                     ct
                 )
         );
@@ -149,6 +150,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
             FunctionOf(context),
             Value(context, "id"),
             step,
+            UndoneOf(context),
             input,
             ct
         );
@@ -226,6 +228,22 @@ internal sealed class WorkflowRoutes(NodeAccess node)
         : throw new ArgumentException(
             $"'step={text}' is not valid; expected a step number from the history."
         );
+
+    private static long[]? UndoneOf(HttpContext context) =>
+        context.Request.Query["undone"].ToString() switch
+        {
+            "" => null,
+            "none" => [],
+            var list => Array.ConvertAll(
+                list.Split(','),
+                text =>
+                    long.TryParse(text, CultureInfo.InvariantCulture, out var number)
+                        ? number
+                        : throw new ArgumentException(
+                            $"'undone={list}' is not valid; expected step numbers such as 1,3, or none."
+                        )
+            ),
+        };
 
     private static string FunctionOf(HttpContext context) =>
         $"{Value(context, "app")}/{Value(context, "function")}";

@@ -277,6 +277,12 @@ internal static class WorkflowsCommand
             Description = "The first step to run again, as numbered by 'show'. 0 runs all steps",
             HelpName = "NUMBER",
         };
+        var undone = new Option<string?>("--undone")
+        {
+            Description =
+                "The steps that OnFailure has undone, such as 1,3, or none. They get new ids",
+            HelpName = "NUMBERS",
+        };
         var dryRun = new Option<bool>("--dry-run")
         {
             Description =
@@ -293,11 +299,12 @@ internal static class WorkflowsCommand
             Input,
             InputOption.File,
             step,
+            undone,
             dryRun,
         }.WithAction(
             async (run, ct) =>
             {
-                var query = QueryText.Of(("step", run.Get(step)));
+                var query = QueryText.Of(("step", run.Get(step)), ("undone", run.Get(undone)));
                 if (run.Get(dryRun))
                 {
                     await RetryPreview.ShowAsync(run, $"{PathOf(run)}/retry", query, ct);

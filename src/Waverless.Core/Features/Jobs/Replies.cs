@@ -7,6 +7,12 @@ namespace Waverless.Jobs;
 /// <summary>Sends the results of functions to the workflows that called them.</summary>
 internal static class Replies
 {
+    /// <summary>Name of the failure of a call that has timed out in an attempt.</summary>
+    public const string TimedOut = "/timeout";
+
+    /// <summary>Name of the failure of a call whose code has thrown or crashed in an attempt.</summary>
+    public const string Threw = "/threw";
+
     /// <summary>Adds a message with a call's result to the commit that ends the call.</summary>
     /// <param name="caller">The waiting workflow.</param>
     /// <param name="commit">Commit that ends the call.</param>
@@ -32,7 +38,12 @@ internal static class Replies
         caller.Send(
             commit,
             from,
-            EventHeaders.ForReply(hasSucceeded, caller.Step, type),
+            EventHeaders.ForReply(
+                hasSucceeded,
+                caller.Step,
+                hasSucceeded ? "" : NameOfFailure(cause),
+                type
+            ),
             result,
             cause,
             nowMs
@@ -75,5 +86,19 @@ internal static class Replies
             record.Context.Priority,
             record
         );
+    }
+
+    private static string NameOfFailure(EventRecord call)
+    {
+        if (call.Errors.Any(error => error.Class == ErrorClass.TimedOut))
+        {
+            return TimedOut;
+        }
+
+        return call.Errors.Any(error =>
+            error.Class is ErrorClass.Failed or ErrorClass.Trapped or ErrorClass.Other
+        )
+            ? Threw
+            : "";
     }
 }

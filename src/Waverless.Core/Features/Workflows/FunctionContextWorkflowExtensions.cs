@@ -57,7 +57,7 @@ public static class FunctionContextWorkflowExtensions
     ) => context.StartWorkflowAsync(function, input, WebJson.TypeOf<T>(), options);
 
     /// <summary>
-    /// Sends an event to a workflow. Has no effect if there is no such workflow, or if it has ended.
+    /// Sends an event to a workflow. If the workflow is not running, the event becomes a dead letter.
     /// </summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="function">Function with the workflow's code.</param>

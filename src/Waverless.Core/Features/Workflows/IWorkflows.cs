@@ -105,8 +105,8 @@ public interface IWorkflows
     /// <summary>Sends an event to a workflow, and starts the workflow unless it is running.</summary>
     /// <remarks>
     /// If the open run ends without reading the event, a new run gets the event. If the run that the event
-    /// has started does not read it, the event becomes a dead letter. A later cancellation or termination
-    /// discards an unread event.
+    /// has started does not read it, the event becomes a dead letter. So does an unread event at a later
+    /// cancellation or termination.
     /// </remarks>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
@@ -187,6 +187,10 @@ public interface IWorkflows
     /// Runs a workflow again from one of its steps, even if it has ended. The results of earlier steps are
     /// kept. The results of the given step and all later steps are removed. Their effects are not undone.
     /// </summary>
+    /// <remarks>
+    /// If a compensation of <c>OnFailure</c> has run, the given step counts as the step that it has undone,
+    /// and gets new ids. Step 0 gives new ids to every step that such compensations may have undone.
+    /// </remarks>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
     /// <param name="step">
@@ -197,8 +201,8 @@ public interface IWorkflows
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>False if there is no such workflow, or no such step.</returns>
     /// <exception cref="ArgumentException">
-    /// Compensations have undone steps before the given one, or <paramref name="input"/> was passed
-    /// without <paramref name="step"/>.
+    /// Compensations have undone steps before the given one, the undone steps must be listed with
+    /// <see cref="RetryUndoneAsync"/>, or <paramref name="input"/> has no <paramref name="step"/>.
     /// </exception>
     /// <exception cref="KvWriteException">The store rejected the change.</exception>
     /// <exception cref="StorageException">The node that owns the workflow cannot be reached.</exception>
@@ -209,6 +213,32 @@ public interface IWorkflows
         ReadOnlyMemory<byte>? input = null,
         CancellationToken ct = default
     );
+
+    /// <summary>
+    /// Like <see cref="RetryAsync"/>, but names the steps that the compensations of <c>OnFailure</c> have
+    /// undone. These steps get new ids, as do the undone steps of <c>Compensable</c>.
+    /// </summary>
+    /// <param name="function">Function with the workflow's code.</param>
+    /// <param name="id">Id of the workflow.</param>
+    /// <param name="undone">Numbers of the steps. Empty if these compensations have undone no step.</param>
+    /// <param name="step">First step to repeat. Null for the first undone or failed step.</param>
+    /// <param name="input">New input of the workflow. Null to keep the input.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    /// <returns>False if there is no such workflow, or if it has no step <paramref name="step"/>.</returns>
+    /// <exception cref="ArgumentException">
+    /// A named step cannot have been undone, the retry would keep an undone step, or the history does not
+    /// decide the first step.
+    /// </exception>
+    /// <exception cref="KvWriteException">The store rejected the change.</exception>
+    /// <exception cref="StorageException">The node that owns the workflow cannot be reached.</exception>
+    ValueTask<bool> RetryUndoneAsync(
+        string function,
+        string id,
+        IReadOnlyCollection<long> undone,
+        long? step = null,
+        ReadOnlyMemory<byte>? input = null,
+        CancellationToken ct = default
+    ) => throw new NotSupportedException($"{GetType().Name} does not implement RetryUndoneAsync.");
 
     /// <summary>Returns a copy of this service that joins no transaction and commits at once.</summary>
     /// <remarks>Its changes remain if the calling function fails, and repeat if it runs again.</remarks>

@@ -36,6 +36,9 @@ internal sealed class NodeWorkflows(
         ValueTask<Workflow?>
     >? LimitWait { get; set; }
 
+    /// <inheritdoc cref="FailureCheck"/>
+    public Func<Workflow, PartitionId, Task<bool>>? StillFails { get; set; }
+
     public WorkflowStarter Starter => new(this, commits, jobs, ready, _markers);
 
     private AmbientTenant Caller => AmbientTenant.As(commits.Contexts.Tenants?.IdType);
@@ -319,7 +322,7 @@ internal sealed class NodeWorkflows(
     )
     {
         CallerContext.Leave();
-        if (step is not { } number)
+        if (step is null)
         {
             if (input is not null)
             {
@@ -332,6 +335,32 @@ internal sealed class NodeWorkflows(
             return await SendAsync(Control(function, id, WorkflowInputKind.Wake), ct);
         }
 
+        return await RewindAsync(function, id, step, undone: null, input, ct);
+    }
+
+    public async ValueTask<bool> RetryUndoneAsync(
+        string function,
+        string id,
+        IReadOnlyCollection<long> undone,
+        long? step = null,
+        ReadOnlyMemory<byte>? input = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(undone);
+        return await RewindAsync(function, id, step, undone, input, ct);
+    }
+
+    private async ValueTask<bool> RewindAsync(
+        string function,
+        string id,
+        long? step,
+        IReadOnlyCollection<long>? undone,
+        ReadOnlyMemory<byte>? input,
+        CancellationToken ct
+    )
+    {
         if (await FindAsync(function, id, ct) is not { } workflow)
         {
             return false;
@@ -340,19 +369,25 @@ internal sealed class NodeWorkflows(
         var steps = await ReadStepsAsync(workflow, ct);
         if (
             steps.All(known => known.Kind != "start")
-            || (number != 0 && steps.All(known => known.Number != number))
+            || !RetryPlanner.HasStep(workflow, steps, step ?? 0)
         )
         {
             return false;
         }
 
-        if (RetryPlanner.FindKeptUndone(workflow, steps, number) is { } obstacle)
+        var plan = RetryPlanner.Plan(workflow, steps, step, undone);
+        if (plan.Obstacle is { } obstacle)
         {
             throw new ArgumentException(obstacle);
         }
 
         var payload = input?.ToArray() ?? default(ReadOnlyMemory<byte>);
-        var message = Control(function, id, WorkflowInputKind.Rewind, number, payload);
+        var message = Create(
+            function,
+            id,
+            WorkflowInput.RetryFrom(plan.Step!.Value, plan.Named),
+            payload
+        );
         var location = LocationOf(workflow.Function, workflow.StoredId);
         while (await location.ReadAsync(ct) is { IsStored: true })
         {
@@ -420,7 +455,13 @@ internal sealed class NodeWorkflows(
         var home = workflow.HomeIn(LayoutOf(workflow.Function.App));
         var history = await records.LoadAsync(new RecordReader(commits.Engine, home), ct);
         var items = history.Concat(records.Waiting).Where(item => item.Name != HistoryItem.Restart);
-        return [.. WorkflowTimeline.Of(items).Select(WithReader)];
+        List<WorkflowStep> steps = [.. WorkflowTimeline.Of(items).Select(WithReader)];
+        if (workflow.State == WorkflowState.Failed && steps is not [] && StillFails is { } check)
+        {
+            steps[0] = steps[0] with { StillFails = () => check(workflow, home) };
+        }
+
+        return steps;
     }
 
     private WorkflowStep WithReader(WorkflowStep call) =>

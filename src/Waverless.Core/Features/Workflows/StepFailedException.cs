@@ -24,4 +24,7 @@ public sealed class StepFailedException : Exception
 
     /// <summary>Number of the failed step. Null if code has created the exception.</summary>
     internal long? Number { get; init; }
+
+    /// <summary>Whether the code of the step has returned, and only its result was refused.</summary>
+    internal bool HasRun { get; init; }
 }

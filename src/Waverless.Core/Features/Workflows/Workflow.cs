@@ -62,7 +62,7 @@ public sealed record Workflow
 
     /// <summary>
     /// Describes the recorded steps and calls to which changed code passes other values, although they keep
-    /// their results. Lists at most 100.
+    /// their results. Lists at most 100. Empty unless the run began before 2.0.0.
     /// </summary>
     public IReadOnlyList<string> ChangedInputs { get; init; } = [];
 
@@ -189,8 +189,14 @@ public sealed record Workflow
     /// <summary>Ranges in which all open calls keep failing, in order. Null if there are none.</summary>
     internal StepRange[]? FailingCalls { get; init; }
 
-    /// <summary>Whether the event that began the run is a dead letter. A retry adds no second one.</summary>
+    /// <summary>Whether a release before 2.0.0 has made the event that began the run a dead letter.</summary>
     internal bool HasDeadEvent { get; init; }
+
+    /// <summary>Number of the history's first events whose dead letters an earlier end has created.</summary>
+    internal int SettledEvents { get; init; }
+
+    /// <summary>Indexes of the history's events that became dead letters as unreadable.</summary>
+    internal int[] RejectedEvents { get; init; } = [];
 
     internal bool WasStopped =>
         State is WorkflowState.Cancelled or WorkflowState.Terminated || (HasEnded && HasLateStop);

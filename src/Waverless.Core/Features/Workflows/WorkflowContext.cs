@@ -87,7 +87,17 @@ public sealed class WorkflowContext
     /// attempt and after a retry, unless a compensation has undone the step.
     /// </summary>
     /// <exception cref="InvalidOperationException">The caller is not a step.</exception>
-    public Guid IdempotencyKey => Turn.IdempotencyKey;
+    public Guid IdempotencyKey => Turn.ReadIdempotencyKey();
+
+    /// <summary>
+    /// The <see cref="IdempotencyKey"/> of the step that the running compensation undoes. The key identifies
+    /// the step's effect even if its result was lost.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">
+    /// The caller is not a compensation of <c>Compensable</c>, or the work did not have exactly one step.
+    /// </exception>
+    public Guid UndoneIdempotencyKey =>
+        Turn.GuidOf(Turn.Run.Compensations.GetUndoneStep().ToString());
 
     internal bool IsReplaying => _turn is { IsReplaying: true };
 
@@ -310,25 +320,38 @@ public sealed class WorkflowContext
         (await TurnScheduler.ContinueInline(Turn.BeginWait(name, timeout, refuse: null)))?.Data;
 
     /// <summary>
-    /// Waits for an event with JSON data. Events whose data cannot be read as this type are ignored.
+    /// Waits for an event with JSON data. An event that cannot be read as this type becomes a dead letter.
     /// </summary>
     /// <typeparam name="T">Type of the data.</typeparam>
     /// <param name="name">Name of the event.</param>
     /// <param name="type">JSON metadata of the data.</param>
     /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
-    /// <returns>Data of the event. The default value of the type after the timeout.</returns>
+    /// <returns>Data of the event. Null after the timeout.</returns>
+    /// <exception cref="TimeoutException">The timeout has elapsed, and the type cannot be null.</exception>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
     public async Task<T?> WaitForEvent<T>(
         string name,
         JsonTypeInfo<T> type,
         TimeSpan? timeout = null
-    ) => (await TurnScheduler.ContinueInline(TryWaitForEvent(name, type, timeout))).Value;
+    )
+    {
+        var (hasArrived, value) = await TurnScheduler.ContinueInline(
+            TryWaitForEvent(name, type, timeout)
+        );
+        return hasArrived || value is null || !Turn.Run.IsExact
+            ? value
+            : throw new TimeoutException(
+                $"The wait for the event '{name}' has timed out, and the code could not tell the default of "
+                    + $"{typeof(T).Name} from an event. Wait for '{typeof(T).Name}?', or use TryWaitForEvent."
+            );
+    }
 
     /// <summary>Waits for an event with JSON data.</summary>
     /// <typeparam name="T">Type of the data.</typeparam>
     /// <param name="name">Name of the event.</param>
     /// <param name="timeout">Maximum time to wait. Null for no limit.</param>
-    /// <returns>Data of the event. The default value of the type after the timeout.</returns>
+    /// <returns>Data of the event. Null after the timeout.</returns>
+    /// <exception cref="TimeoutException">The timeout has elapsed, and the type cannot be null.</exception>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
@@ -355,7 +378,7 @@ public sealed class WorkflowContext
         var raised = await TurnScheduler.ContinueInline(
             Turn.Run.Cancellable(() => Turn.BeginWait(name, timeout, Receive), ct)
         );
-        return (raised is not null, received);
+        return raised is null ? default : (true, received);
 
         string? Receive(ReadOnlyMemory<byte> data)
         {
@@ -400,15 +423,15 @@ public sealed class WorkflowContext
     public void Write(KvBatch batch) => Turn.Write(batch);
 
     /// <summary>
-    /// Adds a compensation for the step that directly precedes this call. Prefer
-    /// <see cref="WorkflowCompensationExtensions.Compensable{T}"/>, which names that step.
+    /// Adds a compensation without naming the step that it undoes. If it has run, a retry needs an operator
+    /// to name that step, so prefer <c>Compensable</c>.
     /// </summary>
     /// <param name="undo">Code of the compensation.</param>
     public void OnFailure(Func<Task> undo)
     {
         ArgumentNullException.ThrowIfNull(undo);
         Turn.Run.EnsureCurrent();
-        Turn.Run.Compensations.Add(undo);
+        Turn.Run.Compensations.AddUnnamed(undo, Turn.Run.IsExact);
     }
 
     /// <summary>

@@ -62,6 +62,18 @@ public sealed record WorkflowStep
     /// <remarks>A decorator of <see cref="IWorkflows"/> cannot name the child of another tenant.</remarks>
     internal ChildReader? ReadChild { get; init; }
 
+    /// <summary>Whether the step is a step, a call or a write, apart from output.</summary>
+    internal bool HasEffects { get; init; }
+
+    /// <summary>Whether the step may have sent an id by which another system ignores a repetition.</summary>
+    internal bool HasIds { get; init; }
+
+    /// <summary>Whether an attempt may have had its effect, although it has failed.</summary>
+    internal bool IsInDoubt { get; init; }
+
+    /// <summary>Null unless the step is the start of a failed workflow that the node can replay.</summary>
+    internal FailureCheck? StillFails { get; init; }
+
     /// <summary>Null unless the step is the first of a compensation.</summary>
     internal Undoing? Undoes { get; init; }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -10,6 +11,14 @@ namespace Waverless.Hosting.Health;
 /// <summary>Replays a stored workflow with the code of a node, without any effect.</summary>
 internal static class WorkflowReplay
 {
+    /// <inheritdoc cref="FailureCheck"/>
+    public static async Task<bool> StillFailsAsync(Node node, Workflow status, PartitionId home)
+    {
+        CallerContext.Leave();
+        var result = await Task.Run(() => RunAsync(node, node.Parts.Time, status, home));
+        return result.ContentType == DryTurn.FailsType || !result.IsCompleted;
+    }
+
     /// <inheritdoc cref="DryTurn.RunAsync"/>
     public static async Task<InvocationResult> RunAsync(
         Node node,

@@ -177,22 +177,29 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
         string function,
         string id,
         long? step,
+        long[]? undone,
         CancellationToken ct
-    ) =>
-        await workflows.PlanRetryAsync(function, id, step, ct) is { } plan
-            ? ApiJson.ResponseOf(WorkflowDescriptions.PreviewOf(plan))
-            : Missing(function, id);
+    )
+    {
+        var plan = undone is null
+            ? await workflows.PlanRetryAsync(function, id, step, ct)
+            : await workflows.PlanRetryUndoneAsync(function, id, undone, step, ct);
+        return plan is null
+            ? Missing(function, id)
+            : ApiJson.ResponseOf(WorkflowDescriptions.PreviewOf(plan));
+    }
 
     /// <summary>Runs a workflow again with <see cref="IWorkflows.RetryAsync"/>.</summary>
     public async ValueTask<ViewResponse> RetryAsync(
         string function,
         string id,
         long? step,
+        long[]? undone,
         ReadOnlyMemory<byte>? input,
         CancellationToken ct
     )
     {
-        if (step is null && input is not null)
+        if (step is null && undone is null && input is not null)
         {
             return ViewResponse.Error(
                 ViewResponse.BadRequest,
@@ -200,7 +207,9 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
             );
         }
 
-        var isChanged = await workflows.RetryAsync(function, id, step, input, ct);
+        var isChanged = undone is null
+            ? await workflows.RetryAsync(function, id, step, input, ct)
+            : await workflows.RetryUndoneAsync(function, id, undone, step, input, ct);
         if (!isChanged && await workflows.FindAsync(function, id, ct) is null)
         {
             return Missing(function, id);

@@ -169,6 +169,7 @@ public sealed class BulkActionTests : IAsyncDisposable
     [Theory]
     [InlineData("step", 1, 2, 1)]
     [InlineData("compensated", 2, 2, 1)]
+    [InlineData("unnamed", 1, 1, 0)]
     [InlineData("handled", 1, 1, 0)]
     public async Task A_workflow_is_retried_once_if_its_history_decides_the_step(
         string mode,
@@ -391,10 +392,12 @@ public sealed class BulkActionTests : IAsyncDisposable
             return await flow.WaitForEvent<bool>("go");
         }
 
-        await flow.Step("reserve", () => Task.FromResult(Run("reserve")));
-        if (mode == "compensated")
+        Task Reserve() => flow.Step("reserve", () => Task.FromResult(Run("reserve")));
+        Task Release() => flow.Step("release", () => Task.FromResult(Run("release")));
+        await (mode == "compensated" ? flow.Compensable(Reserve, Release) : Reserve());
+        if (mode == "unnamed")
         {
-            flow.OnFailure(() => flow.Step("release", () => Task.FromResult(Run("release"))));
+            flow.OnFailure(Release);
         }
 
         Run("code", fails: mode == "code");

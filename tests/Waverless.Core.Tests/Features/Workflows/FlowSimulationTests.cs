@@ -13,7 +13,13 @@ public sealed class FlowSimulationTests
     private const int StepsAtOnce = 2;
 
     [FullRunFact]
-    [ExpectsLog(Faults.Store, LogId.WorkflowFailed, LogId.EventsUnread, LogId.EventLate)]
+    [ExpectsLog(
+        Faults.Store,
+        LogId.WorkflowFailed,
+        LogId.EventsUnread,
+        LogId.EventLate,
+        LogId.DeadLetter
+    )]
     public void Crashes_change_neither_results_nor_effects()
     {
         var expected = Run(seed: 0, crashes: 0).Text;

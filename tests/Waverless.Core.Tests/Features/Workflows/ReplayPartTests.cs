@@ -66,7 +66,7 @@ public sealed class ReplayPartTests
         var full = HistoryItem.Start(0, new byte[WorkflowLimits.HistoryBytesMax]);
         var cursor = new ReplayCursor([full], 0);
         var compensations = new Compensations(cursor, new([full], cursor), new([full]));
-        compensations.Add(() => Task.CompletedTask);
+        compensations.Add(() => Task.CompletedTask, []);
         cursor.MoveNext();
 
         Assert.Throws<InvocationRefusedException>(() =>

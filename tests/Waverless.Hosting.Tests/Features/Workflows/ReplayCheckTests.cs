@@ -48,24 +48,22 @@ public sealed class ReplayCheckTests : IDisposable
     }
 
     [Fact]
-    [ExpectsLog(LogId.InputChanged)]
-    public async Task A_changed_input_is_logged_once_for_each_function()
+    public async Task A_changed_input_is_reported_once_for_each_function()
     {
         _ids = 1;
         await WriteAsync(2);
         _ids = 2;
         await using var node = await StartAsync("b", "pay");
 
-        await Eventually.HoldsAsync(() =>
-            _replays == 2 && node.Log.Of(LogLevel.Warning).Count() >= 2
-        );
+        await Eventually.HoldsAsync(() => node.Node.Health.Failing.Count == 2);
 
         Assert.Collection(
-            node.Log.Of(LogLevel.Warning).OrderBy(line => line.Contains("app/b")),
+            node.Node.Health.Failing.Select(one => one.Text)
+                .OrderBy(line => line.Contains("app/b")),
             line => Assert.Matches("app/a .*step 'pay', follows 2 ids", line),
             line => Assert.Matches("app/b .*step 'pay', follows 2 ids", line)
         );
-        Assert.Empty(node.Node.Health.Failing);
+        Assert.Equal(2, _replays);
     }
 
     [FullRunFact]

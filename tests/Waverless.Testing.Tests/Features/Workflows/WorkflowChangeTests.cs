@@ -197,7 +197,7 @@ public sealed class WorkflowChangeTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.WorkflowStuck, LogId.EventsUnread, LogId.StepsRefused)]
+    [ExpectsLog(LogId.WorkflowStuck, LogId.EventsUnread, LogId.StepsRefused, LogId.DeadLetter)]
     public async Task Cancelling_a_stuck_workflow_runs_its_compensations()
     {
         await using var flow = await FlowHost.StartAsync(OldAsync);
@@ -206,7 +206,7 @@ public sealed class WorkflowChangeTests
         await flow.RaiseAsync(id, "go");
 
         await flow.Workflows.CancelAsync(FlowHost.Function, id, Ct);
-        await flow.Host.RunUntilIdleAsync(Ct);
+        await flow.Host.RunUntilIdleAsync(Ct).AllowUndeliveredEventsAsync();
 
         Assert.Equal(WorkflowState.Cancelled, (await flow.FindAsync(id)).State);
         Assert.Equal(["one", "undo one"], _log);

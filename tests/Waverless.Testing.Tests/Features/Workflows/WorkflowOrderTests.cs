@@ -28,11 +28,11 @@ public sealed class WorkflowOrderTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.EventsUnread)]
+    [ExpectsLog(LogId.EventsUnread, LogId.DeadLetter)]
     public async Task An_unreadable_event_is_ignored_and_shown()
     {
         await using var flow = await FlowHost.StartAsync(
-            async (context, _) => $"{await context.WaitForEvent<int>("go", TimeSpan.MaxValue)}"
+            async (context, _) => $"{await context.WaitForEvent<int?>("go", TimeSpan.MaxValue)}"
         );
         var id = await flow.BeginAsync();
 
@@ -129,12 +129,12 @@ public sealed class WorkflowOrderTests
         await flow.Workflows.RetryAsync(FlowHost.Function, id, 2, ct: Ct);
         await flow.Host.RunUntilIdleAsync(Ct);
 
-        Assert.Contains("Retry from step 2", rejected.Message);
+        Assert.Contains("2 ('reserve')", rejected.Message);
         Assert.Equal("\"paid\"", await flow.ResultAsync(id));
     }
 
     [Fact]
-    [ExpectsLog(LogId.EventsUnread)]
+    [ExpectsLog(LogId.EventsUnread, LogId.DeadLetter)]
     public async Task The_history_shows_which_waits_have_ended()
     {
         await using var flow = await FlowHost.StartAsync(

@@ -72,7 +72,7 @@ public sealed class WorkflowRaceTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.EventsUnread)]
+    [ExpectsLog(LogId.EventsUnread, LogId.DeadLetter)]
     public async Task A_late_event_also_loses_if_it_is_received_during_a_step()
     {
         await using var flow = await FlowHost.StartAsync(
@@ -220,6 +220,6 @@ public sealed class WorkflowRaceTests
         await triggers.PauseAsync();
         await action();
         await triggers.ResumeAsync();
-        await flow.Host.RunUntilIdleAsync();
+        await flow.Host.RunUntilIdleAsync().AllowUndeliveredEventsAsync();
     }
 }

@@ -167,7 +167,7 @@ public sealed class WorkflowReportTests : IDisposable
     [InlineData(RunStart.Strict, true)]
     [InlineData(RunStart.Current, false)]
     [InlineData(RunStart.Current, true)]
-    [ExpectsLog(LogId.EventsUnread, LogId.EventLate, LogId.EventFailed)]
+    [ExpectsLog(LogId.EventsUnread, LogId.EventLate, LogId.EventFailed, LogId.DeadLetter)]
     public async Task Unread_and_late_events_are_reported_once(RunStart start, bool terminates)
     {
         await using var flow = await StartAsync(
@@ -191,7 +191,7 @@ public sealed class WorkflowReportTests : IDisposable
                 ? flow.Workflows.TerminateAsync(FlowHost.Function, "7")
                 : flow.Workflows.RaiseEventAsync(FlowHost.Function, "7", "go", "")
         );
-        await flow.Host.RunUntilIdleAsync();
+        await flow.Host.RunUntilIdleAsync().AllowUndeliveredEventsAsync();
         flow.Host.Faults.CrashBeforeCommit(FlowHost.Function);
         await flow.Host.Invoke("app/raise", "7");
         await flow.Host.Invoke("app/raise", "missing");

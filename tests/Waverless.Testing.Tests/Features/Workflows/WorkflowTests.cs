@@ -240,7 +240,7 @@ public sealed class WorkflowTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.EventsUnread)]
+    [ExpectsLog(LogId.EventsUnread, LogId.DeadLetter)]
     public async Task Functions_start_workflows_and_send_events()
     {
         await using var flow = await FlowHost.StartAsync(
@@ -261,7 +261,7 @@ public sealed class WorkflowTests
         );
 
         var id = (await flow.Host.Invoke("app/begin", "tea", Ct)).Text;
-        await flow.Host.RunUntilIdleAsync(Ct);
+        await flow.Host.RunUntilIdleAsync(Ct).AllowUndeliveredEventsAsync();
 
         Assert.Equal("f", id);
         Assert.Equal("\"tea now\"", await flow.ResultAsync(id));

@@ -8,9 +8,6 @@ namespace Waverless.Search;
 /// <summary>Selects and changes the workflows of a bulk operation.</summary>
 internal sealed class BulkWorkflows(CommitPipeline commits, NodeWorkflows workflows)
 {
-    /// <summary>A retry from this step keeps the whole history.</summary>
-    private const long AfterLastStep = long.MaxValue;
-
     public BulkAncestors AncestorsIn(Predicate<Workflow> isMatch, BulkAction action) =>
         new(commits, workflows, action, isMatch);
 
@@ -88,8 +85,8 @@ internal sealed class BulkWorkflows(CommitPipeline commits, NodeWorkflows workfl
         Commit commit
     )
     {
-        var plan = RetryPlanner.Plan(run, await workflows.ReadStepsAsync(run, default), step: null);
-        plan = await UnfinishedChildren.CheckAsync(plan, default);
+        var steps = await workflows.ReadStepsAsync(run, default);
+        var plan = await RetryPlanner.PlanAsync(run, steps, step: null, undone: null, default);
         if (plan.Obstacle is { } obstacle)
         {
             return new(Error: obstacle);
@@ -99,7 +96,7 @@ internal sealed class BulkWorkflows(CommitPipeline commits, NodeWorkflows workfl
             $"{run.Function}",
             run.Id,
             WorkflowInputKind.Rewind,
-            plan.Step ?? AfterLastStep
+            plan.Step!.Value
         );
         return await workflows.TryRestartAsync(location, message, commit, default)
             ? BulkOutcome.Changed

@@ -62,7 +62,7 @@ internal enum WorkflowInputKind
 /// <param name="Type">
 /// Extra data, or null if there is none. A response stores its media type, status and headers here. A
 /// message that starts a workflow stores its <see cref="ReplyAddress"/>, and a failure its stack trace.
-/// See also <see cref="SenderKey"/> and <see cref="WithEvent"/>.
+/// See also <see cref="SenderKey"/>, <see cref="WithEvent"/> and <see cref="RetryFrom"/>.
 /// </param>
 internal sealed record WorkflowInput(
     WorkflowInputKind Kind,
@@ -98,6 +98,17 @@ internal sealed record WorkflowInput(
     /// <summary>Whether the message is a restart with an event for the open or the new run.</summary>
     public bool CarriesEvent =>
         Restarts && Type?.StartsWith(EventPrefix, StringComparison.Ordinal) == true;
+
+    /// <summary>Creates a retry, with the steps that an operator has named as undone.</summary>
+    public static WorkflowInput RetryFrom(long step, IEnumerable<long> undone) =>
+        new(WorkflowInputKind.Rewind, step, Type: string.Join(',', undone));
+
+    public HashSet<long> ReadUndone() =>
+        [
+            .. (Type?.Split(',') ?? []).Select(step =>
+                long.Parse(step, CultureInfo.InvariantCulture)
+            ),
+        ];
 
     /// <summary>Adds an event to a restart.</summary>
     public WorkflowInput WithEvent(string name, ReadOnlySpan<byte> data) =>

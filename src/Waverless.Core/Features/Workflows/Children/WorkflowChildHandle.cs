@@ -8,7 +8,7 @@ namespace Waverless.Workflows;
 /// <summary>A child workflow. Only the code of its parent may use the handle.</summary>
 /// <remarks>
 /// Events and cancellations are committed with the parent's progress, and reach the child in order, after
-/// its start. They have no effect if the child has ended.
+/// its start. If the child has ended, an event becomes a dead letter, and a cancellation has no effect.
 /// </remarks>
 /// <typeparam name="T">Type of the child's result.</typeparam>
 public sealed class WorkflowChildHandle<T>

@@ -2,7 +2,7 @@ using Waverless.Runtime.Managed;
 
 namespace Waverless.Workflows;
 
-/// <summary>Makes a workflow need attention if changed code passes other values to recorded work.</summary>
+/// <summary>Holds a run from before 2.0.0 if changed code passes other values to recorded work.</summary>
 /// <seealso cref="WorkflowFunctionBuilderExtensions.HoldsOnChangedInput"/>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class HoldsOnChangedInputAttribute : Attribute, IFunctionSetting

@@ -23,9 +23,9 @@ public static class WorkflowFunctionBuilderExtensions
         Change(workflow, settings => settings with { AwaitsLibraries = true });
 
     /// <summary>
-    /// Makes a workflow need attention if changed code passes other values to a recorded call or step.
-    /// Otherwise, it continues with the recorded result, and lists the step in
-    /// <see cref="Workflow.ChangedInputs"/>.
+    /// Makes a run from before 2.0.0 need attention if changed code passes other values to a recorded call
+    /// or step, as every later run does. Otherwise, that run continues with the recorded result, and lists
+    /// the step in <see cref="Workflow.ChangedInputs"/>.
     /// </summary>
     /// <param name="workflow">The workflow's builder.</param>
     public static FunctionBuilder HoldsOnChangedInput(this FunctionBuilder workflow) =>

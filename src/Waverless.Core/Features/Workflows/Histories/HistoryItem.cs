@@ -116,11 +116,28 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Whether the item starts a scoped run. Only earlier releases wrote other starts.</summary>
     public bool IsScoped { get; init; }
 
+    /// <summary>
+    /// Whether the item starts a run of 2.0.0 or later, which neither guesses nor ignores a difference.
+    /// </summary>
+    public bool IsExact { get; init; }
+
+    /// <summary>Whether the item is a step that only appends output. False before 2.0.0.</summary>
+    public bool IsOutput { get; init; }
+
+    /// <summary>For the result of a step, whether the step has read its idempotency key.</summary>
+    public bool HasReadKey { get; init; }
+
+    /// <summary>For an error, whether the attempt may have had its effect.</summary>
+    public Doubt Doubt { get; init; }
+
     /// <summary>Null unless the item is an event that was sent together with a start.</summary>
     public NextStart? NextStart { get; init; }
 
     /// <summary>Identifies the input of a detached start or a large call. Null in an earlier run.</summary>
     public string? InputDigest { get; init; }
+
+    /// <summary>The <see cref="InputShapes">members</see> of that input. Empty if they are unknown.</summary>
+    public long[] InputShape { get; init; } = [];
 
     /// <summary>Null unless the item is the first step of a compensation.</summary>
     public Undoing? Undoes { get; init; }
@@ -187,6 +204,7 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
         + (3 * Name.Length)
         + (Type?.Length ?? 0)
         + (Kind == HistoryKind.Call ? InputDigest?.Length ?? 0 : 0)
+        + (5 * InputShape.Length)
         + (NextStart is { } next ? next.Input.Length + next.Status.Length : 0)
         + 24;
 
@@ -198,6 +216,7 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
             Type = StartRules.WholeValues,
             Name = StartRules.Current,
             IsScoped = true,
+            IsExact = true,
         };
 
     /// <summary>Creates the final error of a step.</summary>

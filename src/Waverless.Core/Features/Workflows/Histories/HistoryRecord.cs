@@ -27,6 +27,12 @@ internal sealed class HistoryRecord
     private const HistoryKind GuidsField = (HistoryKind)84;
     private const HistoryKind InCleanupField = (HistoryKind)85;
     private const HistoryKind ReturnedField = (HistoryKind)86;
+    private const HistoryKind ExactField = (HistoryKind)87;
+    private const HistoryKind OutputField = (HistoryKind)88;
+    private const HistoryKind DoubtField = (HistoryKind)89;
+    private const HistoryKind UndoBasisField = (HistoryKind)90;
+    private const HistoryKind InputShapeField = (HistoryKind)91;
+    private const HistoryKind ReadKeyField = (HistoryKind)92;
     private const int HeaderBytes = 2;
 
     /// <summary>
@@ -90,11 +96,21 @@ internal sealed class HistoryRecord
             WriteField(InputDigestField, 1, digest);
         }
 
+        if (item.InputShape is not [])
+        {
+            WriteField(InputShapeField, item.InputShape);
+        }
+
+        WriteField(ExactField, item.IsExact ? 1 : 0);
+        WriteField(OutputField, item.IsOutput ? 1 : 0);
+        WriteField(ReadKeyField, item.HasReadKey ? 1 : 0);
+        WriteField(DoubtField, (long)item.Doubt);
         WriteField(GuidsField, item.Guids);
         WriteField(InCleanupField, item.IsInCleanup ? 1 : 0);
         if (item.Undoes is { } undoes)
         {
             WriteField(UndoesField, undoes.ToNumbers());
+            WriteField(UndoBasisField, (long)undoes.Basis);
         }
 
         if (item.Returned is not [])
@@ -205,6 +221,15 @@ internal sealed class HistoryRecord
             ReturnedField => item with { Returned = NumbersIn(entry) },
             GuidsField => item with { Guids = (int)number },
             InCleanupField => item with { IsInCleanup = true },
+            ExactField => item with { IsExact = item.IsScoped },
+            InputShapeField => item with { InputShape = NumbersIn(entry) },
+            ReadKeyField => item with { HasReadKey = true },
+            OutputField => item with { IsOutput = true },
+            DoubtField => item with { Doubt = (Doubt)number },
+            UndoBasisField when item.Undoes is { } undoes => item with
+            {
+                Undoes = undoes with { Basis = (UndoBasis)number },
+            },
             _ => item,
         };
     }

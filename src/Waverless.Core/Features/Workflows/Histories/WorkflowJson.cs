@@ -33,6 +33,18 @@ internal static class WorkflowJson
 
             Write(json, "event", workflow.HasDeadEvent ? "dead" : null);
             Write(json, "compensation", workflow.HasFailedCompensation ? "failed" : null);
+            if (workflow.SettledEvents > 0)
+            {
+                json.WriteNumber("settledEvents", workflow.SettledEvents);
+            }
+
+            if (workflow.RejectedEvents is not [])
+            {
+                json.WriteStartArray("rejectedEvents");
+                Array.ForEach(workflow.RejectedEvents, json.WriteNumberValue);
+                json.WriteEndArray();
+            }
+
             if (workflow.HasLateStop)
             {
                 json.WriteBoolean("lateStop", true);
@@ -163,6 +175,12 @@ internal static class WorkflowJson
                     : [],
                 HasDeadEvent = Text(json, "event") is not null,
                 HasFailedCompensation = Text(json, "compensation") is not null,
+                SettledEvents = json.TryGetProperty("settledEvents", out var settled)
+                    ? settled.GetInt32()
+                    : 0,
+                RejectedEvents = json.TryGetProperty("rejectedEvents", out var rejected)
+                    ? [.. rejected.EnumerateArray().Select(index => index.GetInt32())]
+                    : [],
                 HasLateStop = json.TryGetProperty("lateStop", out _),
                 ClaimEpoch = json.TryGetProperty("claim", out var claim) ? claim.GetUInt32() : null,
                 LastLateEvent = Text(json, "lateEvent"),

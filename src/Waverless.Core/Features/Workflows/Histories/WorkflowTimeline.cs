@@ -21,6 +21,8 @@ internal sealed class WorkflowTimeline
     private int _inputs;
     private long _lastStep;
     private bool _isCancelled;
+    private int _createdGuids;
+    private int _takenGuids;
 
     /// <summary>Returns the steps and events of a history, in order.</summary>
     public static IReadOnlyList<WorkflowStep> Of(IEnumerable<HistoryItem> history)
@@ -82,7 +84,9 @@ internal sealed class WorkflowTimeline
         {
             EndWaits(item);
             _stepIndexes[item.Step] = _steps.Count;
-            _steps.Add(CreateStep(item));
+            _steps.Add(
+                TakesGuids(item) ? CreateStep(item) with { HasIds = true } : CreateStep(item)
+            );
             if (item.Kind == HistoryKind.Wait)
             {
                 BeginWait(item);
@@ -90,7 +94,7 @@ internal sealed class WorkflowTimeline
         }
         else if (_stepIndexes.TryGetValue(item.Step, out var place))
         {
-            _steps[place] = With(_steps[place], item);
+            _steps[place] = WithDoubts(With(_steps[place], item), item);
         }
 
         _returned.UnionWith(item.Returned);
@@ -100,6 +104,24 @@ internal sealed class WorkflowTimeline
             _steps.Add(step with { EndedAt = step.StartedAt, Error = RefusedText });
         }
     }
+
+    /// <summary>Returns whether ids from <c>NewGuid</c> belong to an item.</summary>
+    private bool TakesGuids(HistoryItem item)
+    {
+        _createdGuids = Math.Max(_createdGuids, item.Guids);
+        var takes = item is { HasEffects: true, IsOutput: false } && _createdGuids > _takenGuids;
+        _takenGuids = takes ? _createdGuids : _takenGuids;
+        return takes;
+    }
+
+    private static WorkflowStep WithDoubts(WorkflowStep step, HistoryItem outcome) =>
+        outcome is { Doubt: Doubt.None, HasReadKey: false }
+            ? step
+            : step with
+            {
+                IsInDoubt = step.IsInDoubt || outcome.Doubt != Doubt.None,
+                HasIds = step.HasIds || outcome.HasReadKey || outcome.Doubt == Doubt.Lost,
+            };
 
     private void BeginWait(HistoryItem wait)
     {
@@ -185,6 +207,7 @@ internal sealed class WorkflowTimeline
             DueAt = item.DueMs == 0 ? null : Time(item.DueMs),
             StoredChild = item.Child,
             Undoes = item.Undoes,
+            HasEffects = item is { HasEffects: true, IsOutput: false },
             FailedAfter = item.IsRejected ? item.Step : 0,
             Input = item.IsRejected ? default : item.Data,
             Error =

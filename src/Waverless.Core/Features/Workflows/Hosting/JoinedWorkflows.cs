@@ -209,6 +209,19 @@ internal sealed class JoinedWorkflows(
         return InScope(workflows()).RetryAsync(function, id, step, input, ct);
     }
 
+    public ValueTask<bool> RetryUndoneAsync(
+        string function,
+        string id,
+        IReadOnlyCollection<long> undone,
+        long? step = null,
+        ReadOnlyMemory<byte>? input = null,
+        CancellationToken ct = default
+    )
+    {
+        RefuseIfJoined("retry a workflow");
+        return InScope(workflows()).RetryUndoneAsync(function, id, undone, step, input, ct);
+    }
+
     private async ValueTask<bool> SignalAsync(
         FunctionContext? run,
         Message message,

@@ -110,14 +110,14 @@ internal sealed partial class WorkflowReports
         1910,
         LogLevel.Warning,
         "Workflow '{Workflow}' of {Function} ended without reading these events: {Events}. "
-            + "Check their names. StartOrRaiseAsync passes an unread event to a new run."
+            + "They are dead letters. StartOrRaiseAsync passes an unread event to a new run."
     )]
     private partial void LogUnread(FunctionAddress function, string workflow, string events);
 
     [LoggerMessage(
         1911,
         LogLevel.Warning,
-        "The event '{Name}' was discarded, because workflow '{Workflow}' of {Function} was not "
+        "The event '{Name}' is a dead letter, because workflow '{Workflow}' of {Function} was not "
             + "running. To start a run in this case, use StartOrRaiseAsync."
     )]
     private partial void LogLate(FunctionAddress function, string workflow, string name);
@@ -165,8 +165,8 @@ internal sealed partial class WorkflowReports
         1906,
         LogLevel.Warning,
         "Workflow '{Workflow}' of {Function} gets a recorded result although its code has changed. {Change} "
-            + "Keep the old values with flow.Changed, or retry from that step. To stop such workflows, "
-            + "declare HoldsOnChangedInput."
+            + "Keep the old values with flow.Changed, or retry from that step. To stop such runs from before "
+            + "2.0.0, declare HoldsOnChangedInput."
     )]
     public partial void LogChangedInput(FunctionAddress function, string workflow, string change);
 

@@ -2,7 +2,7 @@ using Waverless.Kv;
 
 namespace Waverless.Workflows;
 
-/// <summary>Reports the events that arrive when their id has no open run.</summary>
+/// <summary>Turns the events that arrive when their id has no open run into dead letters.</summary>
 internal static class LateEvents
 {
     /// <summary>Reports the message of a turn that passes no input on, if the message is an event.</summary>
@@ -19,6 +19,15 @@ internal static class LateEvents
             return;
         }
 
+        var error =
+            $"The workflow '{turn.LocalId}' was not running when the event '{name}' was sent or arrived. "
+            + "Replay this message when a run can read it, or drop it if the event is obsolete.";
+        turn.Outbox.Batch.Add(
+            turn.Outbox.ToSelf(turn.Input, TimeSpan.Zero, turn.Event.Payload) with
+            {
+                Error = error,
+            }
+        );
         turn.Host.OnCommitted(() => turn.Host.Reports.ReportLate(turn.Address, turn.LocalId, name));
         if (
             stored is not { } entry

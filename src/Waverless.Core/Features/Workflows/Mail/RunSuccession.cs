@@ -6,13 +6,11 @@ namespace Waverless.Workflows;
 /// <summary>Decides what becomes of the events that a run has not read when its code ends.</summary>
 /// <remarks>
 /// The result is the same as if the unread requests had arrived after the end: the first start begins a run,
-/// which gets the later events, and a cancellation discards the requests before it. Each event begins at most
+/// which gets the later events, and a cancellation ends the requests before it. Each event begins at most
 /// one run, so code that never reads an event does not restart endlessly.
 /// </remarks>
 internal sealed class RunSuccession
 {
-    private readonly HistoryItem? _abandoned;
-
     public RunSuccession(WorkflowJournal journal, WorkflowRun run)
     {
         Left =
@@ -34,7 +32,7 @@ internal sealed class RunSuccession
             .History.Skip(cancellation + 1)
             .Intersect<HistoryItem>(Left, ReferenceEqualityComparer.Instance)
             .ToList();
-        _abandoned = later.Find(item => item.NextStart is { IsUsed: true });
+
         Carried =
         [
             .. later
@@ -111,33 +109,6 @@ internal sealed class RunSuccession
     public static Workflow StatusOf(TurnContext turn, NextStart start) =>
         WorkflowJson.Read(turn.Address, turn.Id, Encoding.UTF8.GetBytes(start.Status))!;
 
-    /// <summary>Stores the event that has begun the run as a dead letter, if the event is unread.</summary>
-    public void KeepAbandoned(TurnContext turn, WorkflowJournal journal)
-    {
-        var ended = journal.Status;
-        if (
-            ended.HasDeadEvent
-            || _abandoned is not { NextStart: { } start, Name: var name, Data: var data }
-        )
-        {
-            return;
-        }
-
-        journal.Put(ended with { HasDeadEvent = true });
-        var input = WorkflowMessage.Restart.WithEvent(name, data.Span);
-        turn.Outbox.Batch.Add(
-            turn.Outbox.ToSelf(input, TimeSpan.Zero, start.Input) with
-            {
-                PartitionKey = ended.Key,
-                Sender = new(StatusOf(turn, start).Context),
-                Error =
-                    $"The event '{name}' has started the workflow '{ended.Id}', which ended as "
-                    + $"{ended.State} without reading the event. Fix the workflow, and replay this message. "
-                    + "Drop it if a retry of the workflow has read the event.",
-            }
-        );
-    }
-
-    private static bool IsUnreadable(HistoryItem item) =>
+    public static bool IsUnreadable(HistoryItem item) =>
         item is { Kind: HistoryKind.Raised, Type: HistoryItem.Rejected };
 }

@@ -34,6 +34,7 @@ internal sealed class RunFailures
                 is StepFailedException
                     or InvocationRefusedException
                     or OperationCanceledException
+                    or MissingResultException
             ? failure.Message
             : TextOf(failure);
     }

@@ -19,4 +19,7 @@ internal sealed record RunSetup(
 
     /// <inheritdoc cref="WorkflowSettings.HoldsOnChangedInput"/>
     public bool HoldsOnChangedInput { get; init; }
+
+    /// <inheritdoc cref="Workflow.RejectedEvents"/>
+    public int[] RejectedEvents { get; init; } = [];
 }

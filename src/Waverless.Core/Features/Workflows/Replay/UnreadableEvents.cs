@@ -18,3 +18,9 @@ internal sealed class UnreadableEvents(List<HistoryItem> history)
             ? history[position] = history[position] with { Type = null }
             : history[position];
 }
+
+/// <summary>An event that a wait could not read.</summary>
+/// <param name="Index">Index of the event among the events of its history.</param>
+/// <param name="Item">The event.</param>
+/// <param name="Reason">The error of the reader.</param>
+internal sealed record RejectedEvent(int Index, HistoryItem Item, string Reason);

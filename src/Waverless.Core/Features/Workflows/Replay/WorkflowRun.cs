@@ -16,10 +16,14 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
         + "context, such as Sleep instead of Task.Delay, and do everything else in a step.";
 
     private RunFailures? _failures;
+    private int _recordedGuids;
 
     public RunSetup Setup => setup;
 
     public TurnScheduler Scheduler => scheduler;
+
+    /// <inheritdoc cref="HistoryItem.IsExact"/>
+    public bool IsExact => History is [{ IsExact: true }, ..];
 
     public List<HistoryItem> History => setup.History;
 
@@ -104,6 +108,9 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
     /// <summary>Number of events that wait for the code, by name.</summary>
     public abstract IEnumerable<KeyValuePair<string, int>> UnreadCounts { get; }
 
+    /// <summary>Unreadable events that a turn has not made dead letters yet. Null for none.</summary>
+    public virtual List<RejectedEvent>? RejectedEvents => null;
+
     /// <summary>Events and cancellations that the workflow's code has not received.</summary>
     public IEnumerable<HistoryItem> Unread =>
         KeptEvents
@@ -155,6 +162,8 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
 
     /// <summary>The events for which the code has not waited, in the order of their arrival.</summary>
     protected abstract IEnumerable<HistoryItem> KeptEvents { get; }
+
+    private bool HasUnrecordedGuids => Ids.HasNewGuids || (IsExact && Ids.Guids > _recordedGuids);
 
     /// <summary>Passes all remaining history items to the code, and resumes it after each one.</summary>
     public abstract void Advance();
@@ -268,7 +277,8 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
                 Cleanup = inferred.Cleanup,
                 RefusedBefore = inferred.RefusedBefore,
                 Undoes = isWork ? Compensations.NextUndoes : null,
-                Guids = isWork && History[0].IsScoped && Ids.HasNewGuids ? Ids.Guids : 0,
+                Guids = isWork && History[0].IsScoped && HasUnrecordedGuids ? Ids.Guids : 0,
+                IsOutput = IsBeginningOutput,
                 IsInCleanup = kind == HistoryKind.Call && IsInCleanup,
             };
             item = create?.Invoke(item) ?? item;
@@ -281,7 +291,8 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
         }
 
         Cursor.MoveNext();
-        ChangedInputs.CheckIds(item);
+        ChangedInputs.CheckIds(item, isWork);
+        _recordedGuids = Math.Max(_recordedGuids, item.Guids);
         LastKey = isWork ? Compensations.OnBegun(item) : default;
         return item;
     }

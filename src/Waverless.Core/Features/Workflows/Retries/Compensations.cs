@@ -8,7 +8,11 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
     /// <summary>Stands for the step of a compensation that has none, so that its keys are renewed.</summary>
     private const string NoStep = "\nnone";
 
+    /// <summary>Keeps the renewals of unnamed compensations apart from those of steps.</summary>
+    private const string UnnamedSeries = "\nundo ";
+
     private Stack<Compensation>? _pending;
+    private List<long>? _missingResults;
     private Compensation? _running;
     private long _undoneFromBytes;
     private Range _ownGuids;
@@ -37,17 +41,31 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
     /// <summary>What the next step begins to undo. Null unless it is a compensation's first step.</summary>
     public Undoing? NextUndoes => FirstStep != 0 ? null : _running?.ToUndoing(_ownGuids);
 
-    /// <summary>Adds a compensation for some steps. Null for the steps that directly precede it.</summary>
-    public void Add(Func<Task> undo, List<BegunStep>? steps = null)
+    /// <summary>Adds a compensation for the steps of a work.</summary>
+    public void Add(Func<Task> undo, List<BegunStep> steps) => Add(undo, steps, UndoBasis.Declared);
+
+    /// <summary>Adds a compensation whose steps the code has not named.</summary>
+    /// <param name="undo">The code.</param>
+    /// <param name="isExact">False if the compensation undoes the steps that directly precede it.</param>
+    public void AddUnnamed(Func<Task> undo, bool isExact) =>
+        Add(undo, claims.TakeRecent(), isExact ? UndoBasis.Unnamed : UndoBasis.Position);
+
+    /// <summary>Adds a compensation that cannot run, because the result of a step is missing.</summary>
+    public void AddMissingResult(long step, List<BegunStep> steps)
     {
-        InputsAtLastAdd = cursor.Inputs;
-        steps ??= claims.TakeRecent();
-        var first = steps is []
-            ? new(claims.Last, ids.KeyOf(NoStep, 0), default)
-            : steps.MinBy(step => step.Number);
-        MarkUndone(first.Number);
-        (_pending ??= new()).Push(new(undo, steps, first.Key, ids.TakeGuids()));
+        MarkUndone(steps[0].Number);
+        (_missingResults ??= []).Add(step);
     }
+
+    /// <summary>Returns the key of the only step with code that the running compensation undoes.</summary>
+    public StepKey GetUndoneStep() =>
+        _running is { Basis: UndoBasis.Declared } running
+        && running.Steps.FindAll(step => step.HasCode) is [var only]
+            ? only.Key
+            : throw new InvalidOperationException(
+                "UndoneIdempotencyKey needs a compensation of Compensable whose work has exactly one step. "
+                    + "Otherwise, pass an id from NewGuid to both the work and its compensation."
+            );
 
     /// <summary>Makes a retry repeat a step that a compensation or its own cancellation undoes.</summary>
     public void MarkUndone(long step) => _firstUndone = Math.Min(_firstUndone ?? step, step);
@@ -63,7 +81,7 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
         }
 
         var key = ids.NextKey(_running is null ? item.Name : $"{item.Name}\n{_running.Key}");
-        claims.Add(new BegunStep(item.Step, key, ids.TakeGuids()));
+        claims.Add(new BegunStep(item.Step, key, ids.TakeGuids(), item.Kind == HistoryKind.Step));
         return key;
     }
 
@@ -71,7 +89,16 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
     public IEnumerable<Func<Task>> Unwind(string error)
     {
         Cause = error;
-        Undone = _firstUndone is { } first ? new(first, cursor.LastBegun) : null;
+
+        // These come first, so that the run is held while a retry can still continue from the step.
+        foreach (var step in _missingResults ?? [])
+        {
+            yield return () => throw new MissingResultException(step);
+        }
+
+        var last = cursor.LastBegun;
+        Undone =
+            _firstUndone is null && _pending is null ? null : new(_firstUndone ?? last + 1, last);
         _undoneFromBytes = cursor.Bytes;
         _ownGuids = ids.ReserveGuids();
         while (_pending is { Count: > 0 })
@@ -103,25 +130,57 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
         }
     }
 
+    private void Add(Func<Task> undo, List<BegunStep> steps, UndoBasis basis)
+    {
+        InputsAtLastAdd = cursor.Inputs;
+        var first = steps is []
+            ? new(claims.Last, ids.KeyOf(NoStep, 0), default)
+            : steps.MinBy(step => step.Number);
+        var key = first.Key;
+        if (basis == UndoBasis.Unnamed)
+        {
+            // The preceding step only gives the keys their names, which a node of 1.4.0 derives alike.
+            key = key with
+            {
+                Epoch = ids.KeyOf(UnnamedSeries + key.Name, key.Occurrence).Epoch,
+            };
+            steps = [];
+        }
+        else
+        {
+            MarkUndone(first.Number);
+        }
+
+        (_pending ??= new()).Push(new(undo, steps, key, ids.TakeGuids(), basis));
+    }
+
     /// <param name="Undo">The code.</param>
     /// <param name="Steps">The steps that the code undoes.</param>
-    /// <param name="Key">Key of the first of them.</param>
-    /// <param name="Guids">The ids that were created between those steps and the compensation.</param>
+    /// <param name="Key">The key from which the compensation's own keys are derived.</param>
+    /// <param name="Guids">The ids that were created between the last step and the compensation.</param>
+    /// <param name="Basis">The source of the steps.</param>
     private sealed record Compensation(
         Func<Task> Undo,
         List<BegunStep> Steps,
         StepKey Key,
-        Range Guids
+        Range Guids,
+        UndoBasis Basis
     )
     {
         public Undoing ToUndoing(Range ownGuids)
         {
-            var keys = Steps.Select(step => step.Key).DefaultIfEmpty(Key).Select(RunIds.RangeOf);
-            var guids = Steps is [] ? [] : Steps.Select(step => step.Guids).Append(Guids);
+            var isUnnamed = Basis == UndoBasis.Unnamed;
+            var own = isUnnamed ? Key with { Name = UnnamedSeries + Key.Name } : Key;
+            var keys = Steps.Select(step => step.Key).DefaultIfEmpty(own).Select(RunIds.RangeOf);
+            var guids =
+                Steps is [] && !isUnnamed ? [] : Steps.Select(step => step.Guids).Append(Guids);
             return new(
                 [.. Steps.Select(step => step.Number)],
                 IdRange.Merge(keys.Concat(guids.Append(ownGuids).Select(RunIds.RangeOfGuids)))
-            );
+            )
+            {
+                Basis = Basis,
+            };
         }
     }
 }

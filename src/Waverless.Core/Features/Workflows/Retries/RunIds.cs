@@ -25,7 +25,8 @@ internal sealed class RunIds(List<HistoryItem> history)
     /// <summary>Returns the renewals that hold after a retry has removed the end of a history.</summary>
     /// <param name="items">The history before the retry, and the inputs that wait.</param>
     /// <param name="cut">Index of the first removed item.</param>
-    public static IdRange[] RenewedBy(List<HistoryItem> items, int cut)
+    /// <param name="named">The steps that an operator has named as undone.</param>
+    public static IdRange[] RenewedBy(List<HistoryItem> items, int cut, HashSet<long> named)
     {
         // A retry that begins at a compensation repeats no undone step.
         if (items.FindIndex(item => item.Undoes is not null) <= cut)
@@ -34,7 +35,8 @@ internal sealed class RunIds(List<HistoryItem> history)
         }
 
         var completed = WorkflowTimeline.Of(items).Where(step => step.HasUndone);
-        return IdRange.Merge(items[0].Renewed.Concat(completed.SelectMany(one => one.Undoes!.Ids)));
+        var undone = completed.SelectMany(one => one.Undoes!.Ids).Concat(IdsOf(items, named));
+        return IdRange.Merge(items[0].Renewed.Concat(undone));
     }
 
     public static IdRange RangeOfGuids(Range guids) =>
@@ -78,6 +80,31 @@ internal sealed class RunIds(List<HistoryItem> history)
 
     public StepKey KeyOf(string name, int occurrence) =>
         new(name, occurrence, EpochOf(name, occurrence));
+
+    /// <summary>Returns the keys and ids of steps that precede the compensations.</summary>
+    private static IEnumerable<IdRange> IdsOf(List<HistoryItem> items, HashSet<long> steps)
+    {
+        Dictionary<string, int> occurrences = [];
+        var (taken, created) = (0, 0);
+        foreach (var item in items.TakeWhile(item => item.Undoes is null))
+        {
+            created = Math.Max(created, item.Guids);
+            if (item is not { HasEffects: true, IsOutput: false })
+            {
+                continue;
+            }
+
+            var occurrence = occurrences.GetValueOrDefault(item.Name);
+            if (steps.Contains(item.Step))
+            {
+                yield return RangeOf(new(item.Name, occurrence, 0));
+                yield return RangeOfGuids(taken..created);
+            }
+
+            occurrences[item.Name] = occurrence + 1;
+            taken = created;
+        }
+    }
 
     private static long SeriesOf(string name) =>
         System.Buffers.Binary.BinaryPrimitives.ReadInt64LittleEndian(

@@ -48,6 +48,7 @@ internal sealed class StepClaims(List<HistoryItem> history, ReplayCursor cursor)
     }
 
     /// <summary>Takes the steps that have succeeded since the last one began, or else that step.</summary>
+    /// <remarks>Only a run from before 2.0.0 counts these steps as undone.</remarks>
     public List<BegunStep> TakeRecent()
     {
         List<BegunStep> own = [];
@@ -75,6 +76,7 @@ internal sealed class StepClaims(List<HistoryItem> history, ReplayCursor cursor)
 internal sealed class CompensableWork(CompensableWork? outer) : IDisposable
 {
     private bool _hasEnded;
+    private SortedSet<long>? _unknown;
 
     public CompensableWork? Outer => outer;
 
@@ -83,6 +85,26 @@ internal sealed class CompensableWork(CompensableWork? outer) : IDisposable
     /// <summary>Whether this work or an outer one can still add its compensation.</summary>
     public bool IsOpen => !_hasEnded || outer is { IsOpen: true };
 
+    /// <summary>The first step that may have had its effect without a result. Null for none.</summary>
+    public long? UnknownStep => _unknown is { Count: > 0 } ? _unknown.Min : null;
+
+    /// <summary>Notes the result or an error of a step of this work.</summary>
+    public void Receive(HistoryItem input)
+    {
+        if (input.Kind == HistoryKind.Completed)
+        {
+            _unknown?.Remove(input.Step);
+        }
+        else if (
+            input.Doubt != Doubt.None
+            && Steps.FindLast(step => step.Number == input.Step) is { Number: > 0 } failed
+            && (input.Doubt == Doubt.Lost || failed.HasGuids)
+        )
+        {
+            (_unknown ??= []).Add(input.Step);
+        }
+    }
+
     public void Dispose() => _hasEnded = true;
 }
 
@@ -90,4 +112,13 @@ internal sealed class CompensableWork(CompensableWork? outer) : IDisposable
 /// <param name="Number">Number of the step.</param>
 /// <param name="Key">Its identity across retries.</param>
 /// <param name="Guids">Indexes of the ids that the code has created for it.</param>
-internal readonly record struct BegunStep(long Number, StepKey Key, Range Guids);
+/// <param name="HasCode">Whether it is a step with code, which can read its idempotency key.</param>
+internal readonly record struct BegunStep(
+    long Number,
+    StepKey Key,
+    Range Guids,
+    bool HasCode = false
+)
+{
+    public bool HasGuids => Guids.End.Value > Guids.Start.Value;
+}

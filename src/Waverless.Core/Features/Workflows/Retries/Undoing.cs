@@ -1,10 +1,25 @@
 namespace Waverless.Workflows;
 
+/// <summary>How a history shows the steps of a compensation. Part of the disk format.</summary>
+internal enum UndoBasis
+{
+    /// <summary>The steps may follow from the position of <c>OnFailure</c>, as before 2.0.0.</summary>
+    Position = 0,
+
+    /// <summary><c>Compensable</c> has declared the steps.</summary>
+    Declared = 1,
+
+    /// <summary><c>OnFailure</c> has added the compensation, so an operator must name the steps.</summary>
+    Unnamed = 2,
+}
+
 /// <summary>What a compensation undoes. The history stores it with the compensation's first step.</summary>
 /// <param name="Steps">Numbers of the steps. Empty if the compensation has no step of its own.</param>
 /// <param name="Ids">The ids that a retry renews if the compensation has succeeded.</param>
 internal sealed record Undoing(long[] Steps, IdRange[] Ids)
 {
+    public UndoBasis Basis { get; init; }
+
     public static Undoing FromNumbers(long[] numbers) =>
         numbers is [var count, .. var rest] && count >= 0 && count <= rest.Length
             ? new(rest[..(int)count], IdRange.FromNumbers(rest[(int)count..]))

@@ -7,6 +7,10 @@ public static class WorkflowCompensationExtensions
     /// Runs work, and adds its compensation when the work has succeeded. If the workflow fails or is
     /// cancelled later, its compensations run in reverse order. A retry repeats undone work with new ids.
     /// </summary>
+    /// <remarks>
+    /// If a step of the work fails with an unknown outcome, a compensation that takes no result still runs.
+    /// A compensation that takes the result cannot run, so the workflow needs attention instead.
+    /// </remarks>
     /// <typeparam name="T">Type of the work's result.</typeparam>
     /// <param name="flow">Context of the workflow.</param>
     /// <param name="work">Workflow code, usually one step or call.</param>
@@ -21,16 +25,57 @@ public static class WorkflowCompensationExtensions
     {
         var run = RunOf(flow, work, undo);
         using var begun = run.Claims.BeginWork();
-        var result = await work();
+        T result;
+        try
+        {
+            result = await work();
+        }
+        catch when (begun.UnknownStep is { } step)
+        {
+            run.EnsureCurrent();
+            run.Compensations.AddMissingResult(step, begun.Steps);
+            throw;
+        }
+
         Add(run, begun, () => undo(result));
         return result;
     }
 
-    /// <inheritdoc cref="Compensable{T}" path="/summary"/>
+    /// <inheritdoc cref="Compensable{T}(WorkflowContext, Func{Task{T}}, Func{T, Task})"/>
+    /// <param name="flow">Context of the workflow.</param>
+    /// <param name="work">Workflow code, usually one step or call.</param>
+    /// <param name="undo">
+    /// Workflow code that undoes the work, for example by <see cref="WorkflowContext.UndoneIdempotencyKey"/>.
+    /// </param>
+    public static async Task<T> Compensable<T>(
+        this WorkflowContext flow,
+        Func<Task<T>> work,
+        Func<Task> undo
+    )
+    {
+        var run = RunOf(flow, work, undo);
+        using var begun = run.Claims.BeginWork();
+        T result;
+        try
+        {
+            result = await work();
+        }
+        catch when (begun.UnknownStep is not null)
+        {
+            Add(run, begun, undo);
+            throw;
+        }
+
+        Add(run, begun, undo);
+        return result;
+    }
+
+    /// <inheritdoc cref="Compensable{T}(WorkflowContext, Func{Task{T}}, Func{Task})" path="/summary"/>
+    /// <inheritdoc cref="Compensable{T}(WorkflowContext, Func{Task{T}}, Func{Task})" path="/remarks"/>
     /// <param name="flow">Context of the workflow.</param>
     /// <param name="work">Workflow code, usually one step or call.</param>
     /// <param name="undo">Workflow code that undoes the work.</param>
-    /// <inheritdoc cref="Compensable{T}" path="/exception"/>
+    /// <inheritdoc cref="Compensable{T}(WorkflowContext, Func{Task{T}}, Func{Task})" path="/exception"/>
     public static async Task Compensable(
         this WorkflowContext flow,
         Func<Task> work,
@@ -39,7 +84,16 @@ public static class WorkflowCompensationExtensions
     {
         var run = RunOf(flow, work, undo);
         using var begun = run.Claims.BeginWork();
-        await work();
+        try
+        {
+            await work();
+        }
+        catch when (begun.UnknownStep is not null)
+        {
+            Add(run, begun, undo);
+            throw;
+        }
+
         Add(run, begun, undo);
     }
 

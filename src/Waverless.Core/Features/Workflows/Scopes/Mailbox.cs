@@ -1,10 +1,15 @@
 namespace Waverless.Workflows;
 
 /// <summary>Pairs the events of a run with its waits, in the order in which the events arrived.</summary>
+/// <param name="open">The open steps.</param>
+/// <param name="history">The history.</param>
+/// <param name="unreadable">Receives the events that a wait cannot read.</param>
+/// <param name="dead">Indexes of the events that are dead letters, which no code may read here.</param>
 internal sealed class Mailbox(
     OpenSteps open,
     List<HistoryItem> history,
-    UnreadableEvents unreadable
+    UnreadableEvents unreadable,
+    int[] dead
 )
 {
     private readonly Dictionary<string, Topic> _topics = [];
@@ -13,19 +18,26 @@ internal sealed class Mailbox(
     // Topics that may have both an event and a wait, by the position of their oldest event.
     private readonly PriorityQueue<Topic, int> _due = new();
     private int _delivered;
+    private int _arrived;
 
     /// <summary>The unread events in the order of their arrival.</summary>
     public IEnumerable<HistoryItem> Unread =>
-        _topics.Values.SelectMany(topic => topic.Events).Order().Select(at => history[at]);
+        _topics
+            .Values.SelectMany(topic => topic.Events)
+            .Order()
+            .Select(one => history[one.Position]);
 
     public IEnumerable<KeyValuePair<string, int>> Counts =>
         _unreadNames.Select(name => KeyValuePair.Create(name, _topics[name].Events.Count));
+
+    /// <inheritdoc cref="WorkflowRun.RejectedEvents"/>
+    public List<RejectedEvent>? Rejected { get; private set; }
 
     /// <summary>Adds the event at a position of the history.</summary>
     public void AddEvent(int position)
     {
         var topic = TopicOf(unreadable.Unmark(position).Name);
-        topic.Events.Enqueue(position);
+        topic.Events.Enqueue((position, _arrived++));
         _unreadNames.Add(history[position].Name);
         Schedule(topic);
     }
@@ -52,20 +64,25 @@ internal sealed class Mailbox(
                 continue;
             }
 
-            var raised = history[topic.Events.Dequeue()];
+            var (_, index) = topic.Events.Dequeue();
+            var raised = history[position];
             if (topic.Events.Count == 0)
             {
                 _unreadNames.Remove(raised.Name);
             }
 
             Schedule(topic);
-            if (wait.Accepts(raised))
+            if (wait.Accepts(raised) && !dead.Contains(index))
             {
                 _delivered++;
                 return (wait, raised);
             }
 
             unreadable.Mark(position);
+            if (history[0].IsExact && !dead.Contains(index))
+            {
+                (Rejected ??= []).Add(new(index, raised, wait.IgnoredReason!));
+            }
         }
 
         return null;
@@ -84,10 +101,10 @@ internal sealed class Mailbox(
 
     private void Schedule(Topic topic)
     {
-        if (!topic.IsDue && topic.Events.TryPeek(out var position))
+        if (!topic.IsDue && topic.Events.TryPeek(out var oldest))
         {
             topic.IsDue = true;
-            _due.Enqueue(topic, position);
+            _due.Enqueue(topic, oldest.Position);
         }
     }
 
@@ -96,7 +113,7 @@ internal sealed class Mailbox(
 
     private sealed class Topic
     {
-        public Queue<int> Events { get; } = [];
+        public Queue<(int Position, int Index)> Events { get; } = [];
 
         public PriorityQueue<OpenStep, (int, long)> Waits { get; } = new();
 

@@ -35,13 +35,15 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
 
     public override IEnumerable<KeyValuePair<string, int>> UnreadCounts => _mailbox?.Counts ?? [];
 
+    public override List<RejectedEvent>? RejectedEvents => _mailbox?.Rejected;
+
     protected override bool IsCancellationRequested => _isRequested;
 
     protected override bool IsInCleanup => Scopes.Current.Top != Scopes.Root;
 
     protected override IEnumerable<HistoryItem> KeptEvents => _mailbox?.Unread ?? [];
 
-    private Mailbox Mailbox => _mailbox ??= new(Open, History, Unreadable);
+    private Mailbox Mailbox => _mailbox ??= new(Open, History, Unreadable, Setup.RejectedEvents);
 
     private bool IsActive => BlockedReason is null && !HasEnded;
 
@@ -294,7 +296,13 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
             CancelToken();
         }
 
-        switch (item.Kind, Open.Find(item.Step))
+        var open = Open.Find(item.Step);
+        if (open?.Work is { } work && IsExact)
+        {
+            work.Receive(item);
+        }
+
+        switch (item.Kind, open)
         {
             case (HistoryKind.Started, _):
                 Serializer = new StartRules(item).Serializer;
@@ -458,6 +466,15 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
     public bool TryHold(Exception thrown, bool isCancelled)
     {
         ReceiveAbandonment();
+        if (thrown is MissingResultException && !_isAbandoning)
+        {
+            Block(
+                $"{thrown.Message} Retry the workflow from that step, which keeps its ids. Or deploy a "
+                    + "compensation that takes no result, or undo the step yourself and cancel the workflow."
+            );
+            return true;
+        }
+
         if (
             _isAbandoning
             || IsExpected(thrown)

@@ -138,7 +138,7 @@ internal sealed class StepRunner(
                 throw unstored;
             }
 
-            (outcome, hasResult) = (OutcomeOf(step, result), true);
+            (outcome, hasResult) = (OutcomeOf(step, scope, result), true);
             Runtime.FailedUnit.ThrowIfIn(scope.Store?.Host);
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
             {
@@ -196,6 +196,7 @@ internal sealed class StepRunner(
         catch (Exception failure)
         {
             (outcome, thrown, commits) = (OutcomeOf(step, scope, attempt, failure), failure, false);
+            outcome = outcome with { Doubt = StepDoubts.Of(failure, scope) };
         }
         finally
         {
@@ -371,13 +372,20 @@ internal sealed class StepRunner(
         return await running;
     }
 
-    private HistoryItem OutcomeOf(OpenStep step, byte[] result) =>
+    private HistoryItem OutcomeOf(OpenStep step, StepScope scope, byte[] result) =>
         result.Length <= WorkflowLimits.ResultBytesMax
-            ? new HistoryItem(HistoryKind.Completed, step.Number, turn.NowMs) { Data = result }
+            ? new HistoryItem(HistoryKind.Completed, step.Number, turn.NowMs)
+            {
+                Data = result,
+                HasReadKey = scope.HasReadKey,
+            }
             : Failure(
                 step.Number,
                 $"The result has {result.Length} bytes; expected at most {WorkflowLimits.ResultBytesMax}."
-            );
+            ) with
+            {
+                Doubt = Doubt.Lost,
+            };
 
     private HistoryItem OutcomeOf(
         OpenStep step,

@@ -41,6 +41,9 @@ internal sealed class StepScope(
     /// <inheritdoc cref="OpenStep.Key"/>
     public StepKey Key { get; init; }
 
+    /// <summary>Whether the attempt has read its idempotency key.</summary>
+    public bool HasReadKey { get; set; }
+
     /// <summary>Length of the history at the start of the attempt. These items no longer change.</summary>
     public int HistoryCount { get; init; }
 

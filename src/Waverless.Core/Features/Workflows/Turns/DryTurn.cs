@@ -10,6 +10,9 @@ internal static class DryTurn
     /// <summary>Media type of a response that describes a changed input, which stops no run.</summary>
     public const string ChangedInputType = "text/x-changed-input";
 
+    /// <summary>Media type of an empty response for code that fails at the end of its history.</summary>
+    public const string FailsType = "text/x-fails";
+
     /// <summary>Responds with the reason why the code cannot continue, a changed input, or nothing.</summary>
     public static async ValueTask<InvocationResult> RunAsync(TurnContext turn, WorkflowCode code)
     {
@@ -43,6 +46,10 @@ internal static class DryTurn
             {
                 { BlockedReason: { } reason } => InvocationResult.Completed(
                     Encoding.UTF8.GetBytes(journal.Secrets().Mask(reason))
+                ),
+                { HasEnded: true, Result: null } when status.HasEnded => InvocationResult.Completed(
+                    default,
+                    FailsType
                 ),
                 { ChangedInputs.Found: [var change, ..] } => InvocationResult.Completed(
                     Encoding.UTF8.GetBytes(change),

@@ -127,6 +127,8 @@ internal static class TurnInputs
                             ? message.Type
                             : null,
                     Data = payload,
+                    Doubt =
+                        known == HistoryKind.Failed ? StepDoubts.OfCall(message.Name) : Doubt.None,
                 },
                 journal.StoredBytesMax - journal.Records.Bytes,
                 nowMs
@@ -143,7 +145,10 @@ internal static class TurnInputs
         const string Full = "The history of the workflow is full. Call ContinueAsNew earlier.";
         var isLong = outcome.Kind == HistoryKind.Retrying || outcome.Data.Length > Full.Length;
         return outcome.Step != 0 && isLong && bytesLeft <= 0
-            ? HistoryItem.Failure(outcome.Step, nowMs, Full)
+            ? HistoryItem.Failure(outcome.Step, nowMs, Full) with
+            {
+                Doubt = outcome.Kind == HistoryKind.Completed ? Doubt.Lost : outcome.Doubt,
+            }
             : outcome;
     }
 

@@ -17,6 +17,9 @@ internal sealed class WorkflowLifecycle(
     /// <summary>Null unless this turn has ended a history.</summary>
     public UnansweredRequests? Unanswered { get; private set; }
 
+    /// <summary>Null unless this turn may have found events that the code will not receive.</summary>
+    public UndeliveredEvents? Undelivered { get; private set; }
+
     /// <summary>The context that a run inherits from this turn's start.</summary>
     public WorkContext StartContext => turn.Call.Inherited.For(journal.Status.Key).Lasting with { };
 
@@ -36,6 +39,12 @@ internal sealed class WorkflowLifecycle(
             RefusedSteps = WorkflowRuns.ReportNotes(turn, journal, run.Notes),
             ChangedInputs = WorkflowRuns.ReportChanges(turn, journal.Status, run),
         };
+        if (run.RejectedEvents is [_, ..] rejected)
+        {
+            (Undelivered ??= new(turn, journal)).AddRejected(rejected);
+            rejected.Clear();
+        }
+
         if (!run.HasEnded)
         {
             if (run.HeldFrom is not null)
@@ -71,19 +80,13 @@ internal sealed class WorkflowLifecycle(
                 state,
                 run.Error,
                 null,
-                run.StackTrace is { } trace ? journal.ToStored(trace) : null
+                run.StackTrace is { } trace ? journal.ToStored(trace) : null,
+                succession.Left
             );
         }
         else if (run.NextInput is { } next)
         {
-            // A cancellation that the code has not received must not discard the events that followed it.
-            ContinueAsNew(
-                run,
-                next,
-                succession.Carried is [{ NextStart: not null }, ..]
-                    ? succession.Continued
-                    : run.Unread
-            );
+            ContinueAsNew(run, next, succession);
             if (!HasEnded)
             {
                 var lost = EventCounts.Sum(run.Unreadable.Counts);
@@ -94,16 +97,12 @@ internal sealed class WorkflowLifecycle(
         }
         else
         {
-            End(WorkflowState.Succeeded, null, result);
+            End(WorkflowState.Succeeded, null, result, unread: succession.Left);
         }
 
-        if (HasEnded)
+        if (HasEnded && succession.Start is { } start)
         {
-            succession.KeepAbandoned(turn, journal);
-            if (succession.Start is { } start)
-            {
-                Restart(run, start, succession.Events);
-            }
+            Restart(run, start, succession.Events);
         }
     }
 
@@ -314,7 +313,7 @@ internal sealed class WorkflowLifecycle(
                 item.Kind == HistoryKind.Raised
                 || (!item.IsStep && steps.Contains(item.Step) && item.Name != HistoryItem.Stopped)
             );
-        var renewed = RunIds.RenewedBy([.. history, .. waiting], cut);
+        var renewed = RunIds.RenewedBy([.. history, .. waiting], cut, turn.Input.ReadUndone());
         history[0] = RetriedStart(history[0]) with { Renewed = renewed };
         List<HistoryItem> inputs =
         [
@@ -337,9 +336,11 @@ internal sealed class WorkflowLifecycle(
         WorkflowState state,
         string? error,
         InvocationResult? result,
-        string? stackTrace = null
+        string? stackTrace = null,
+        List<HistoryItem>? unread = null
     )
     {
+        KeepUnread(unread, $"ended as {state}");
         journal.Put(
             journal.Status with
             {
@@ -437,10 +438,18 @@ internal sealed class WorkflowLifecycle(
             Data = turn.Event.Payload.IsEmpty ? start.Data : turn.Event.Payload,
         };
 
+    private void KeepUnread(List<HistoryItem>? unread, string ending)
+    {
+        if (unread is not [] || journal.Records.Waiting is not [])
+        {
+            (Undelivered ??= new(turn, journal)).AddUnread(unread, ending);
+        }
+    }
+
     private void ContinueAsNew(
         WorkflowRun run,
         ReadOnlyMemory<byte> input,
-        IEnumerable<HistoryItem> unread
+        RunSuccession succession
     )
     {
         HistoryItem[] open = [.. journal.FindOpenCalls()];
@@ -449,9 +458,16 @@ internal sealed class WorkflowLifecycle(
             var error =
                 $"ContinueAsNew found {open.Length} open children and calls; expected at most "
                 + $"{WorkflowLimits.EarlierCallsMax}. Await them, or use StartDetached.";
-            End(WorkflowState.Failed, error, null);
+            End(WorkflowState.Failed, error, null, unread: succession.Left);
             return;
         }
+
+        KeepUnread(succession.Left.FindAll(RunSuccession.IsUnreadable), "continued as new");
+
+        // A cancellation that the code has not received must not discard the events that followed it.
+        var unread = succession.Carried is [{ NextStart: not null }, ..]
+            ? succession.Continued
+            : run.Unread;
 
         var status = journal.Status with
         {
@@ -529,6 +545,9 @@ internal sealed class WorkflowLifecycle(
         {
             LastStep = run.Cursor.LastStep,
             WaitsFor = [],
+            HasDeadEvent = false,
+            SettledEvents = 0,
+            RejectedEvents = [],
             UnreadEvents = EventCounts.None,
         };
         if (isDelayed)

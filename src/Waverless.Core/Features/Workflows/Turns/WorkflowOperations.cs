@@ -32,13 +32,19 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         run.IsCurrent ? null : StepScope.Of(turn.Function)?.Services;
 
     /// <inheritdoc cref="WorkflowContext.IdempotencyKey"/>
-    public Guid IdempotencyKey =>
-        !run.IsCurrent && StepScope.Of(turn.Function) is { Number: > 0 } step
-            ? GuidOf(step.Key.ToString())
-            : throw new InvalidOperationException(
+    public Guid ReadIdempotencyKey()
+    {
+        if (run.IsCurrent || StepScope.Of(turn.Function) is not { Number: > 0 } step)
+        {
+            throw new InvalidOperationException(
                 $"The code of '{turn.Address}' read IdempotencyKey outside of a step. Read it inside the "
                     + "step, or pass an id from NewGuid to a call."
             );
+        }
+
+        step.HasReadKey = true;
+        return GuidOf(step.Key.ToString());
+    }
 
     /// <summary>Whether the code of a workflow without a tenant has selected a tenant.</summary>
     private bool HasScope =>
@@ -274,7 +280,10 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         {
             throw new StepFailedException(
                 $"The step '{step}' ran, but its result cannot be stored as JSON: {failure.Message}"
-            );
+            )
+            {
+                HasRun = true,
+            };
         }
     }
 
@@ -338,10 +347,11 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         KvBatch batch,
         string? start,
         string name = "",
-        string? digest = null,
+        SentInput? input = null,
         Func<byte[]?>? refuse = null
     )
     {
+        var known = run.History.Count;
         var step = run.Begin(
             HistoryKind.Write,
             name,
@@ -349,19 +359,20 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
             {
                 var copy = new KvBatch();
                 copy.Append(batch);
-                return (refuse?.Invoke() ?? AddEffects(item.Step, copy)) is { } error
-                    ? item with
-                    {
-                        Data = error,
-                    }
-                    : item with
-                    {
-                        InputDigest = digest,
-                    };
+                if ((refuse?.Invoke() ?? AddEffects(item.Step, copy)) is { } error)
+                {
+                    return item with { Data = error };
+                }
+
+                return input is { } sent ? run.ChangedInputs.WithDigest(item, sent) : item;
             },
             start: start
         );
-        run.ChangedInputs.CheckStart(step.Item, digest);
+        if (run.History.Count == known)
+        {
+            run.ChangedInputs.CheckStart(step.Item, input);
+        }
+
         if (!step.Item.Data.IsEmpty)
         {
             var error = Encoding.UTF8.GetString(step.Item.Data.Span);
@@ -383,7 +394,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         Write(
             batch,
             start: $"{target}/{Convert.ToHexString(SHA256.HashData(payload))}",
-            digest: run is ScopedRun ? ChangedInputs.DigestOf(payload) : null,
+            input: new(payload, source.Type),
             refuse: () => Refuse(target, source, payload)
         );
     }
@@ -404,6 +415,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     {
         var target = TargetOf(function);
         var known = run.History.Count;
+        var input = new SentInput(payload, source?.Type);
         var call = run.Begin(
             HistoryKind.Call,
             target.ToString(),
@@ -436,20 +448,19 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                     return item with { Type = HistoryItem.Rejected, Data = error };
                 }
 
-                var isKept = payload.Length <= WorkflowLimits.CallInputBytesMax;
-                return item with
-                {
-                    Type = batch.Messages[0].Options.OrderingKey,
-                    Data = isKept ? payload : default,
-                    InputDigest =
-                        isKept || run is not ScopedRun ? null : ChangedInputs.DigestOf(payload),
-                };
+                var sent = item with { Type = batch.Messages[0].Options.OrderingKey };
+                return payload.Length <= WorkflowLimits.CallInputBytesMax
+                    ? sent with
+                    {
+                        Data = payload,
+                    }
+                    : run.ChangedInputs.WithDigest(sent, input);
             },
             isAlias: recorded =>
                 turn.Host.Catalog.CurrentOf(TargetOf(recorded))
                 == turn.Host.Catalog.CurrentOf(target)
         );
-        run.ChangedInputs.Check(call.Item, payload, isNew: run.History.Count > known);
+        run.ChangedInputs.Check(call.Item, input, isNew: run.History.Count > known);
         return call;
     }
 

@@ -21,6 +21,7 @@ internal static class WorkflowRuns
             IsChild = journal.Status.Parent is not null,
             DivertsPool = turn.Settings.AwaitsLibraries,
             HoldsOnChangedInput = turn.Settings.HoldsOnChangedInput,
+            RejectedEvents = journal.Status.RejectedEvents,
         };
         var items = journal.History is [] ? inputs : journal.History;
         return items.Find(item => item.Kind == HistoryKind.Started) is { IsScoped: false } start

@@ -105,7 +105,7 @@ internal sealed class WorkflowTurn(
             {
                 await LateEvents.ReportAsync(turn, stored);
                 await RequestAdmission.FailLateAsync(turn, status);
-                if (turn.Outbox.Batch.Commit.OperationCount > 0)
+                if (turn.Outbox.Batch is { Commit.OperationCount: > 0 } or { Messages.Count: > 0 })
                 {
                     await turn.Function.CommitAsync(turn.Outbox.Batch);
                 }
@@ -141,6 +141,7 @@ internal sealed class WorkflowTurn(
                 ? await next.ContinueEarlierAsync(loaded)
                 : await next.ContinueAsync(loaded);
             await (lifecycle.Unanswered?.FailAsync(turn, journal) ?? default);
+            await (lifecycle.Undelivered?.WriteAsync() ?? default);
             await (
                 lifecycle.HasEnded ? TurnRouter.ReleasePointerAsync(turn, journal.Status) : default
             );

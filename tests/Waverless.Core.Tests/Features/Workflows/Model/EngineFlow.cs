@@ -12,7 +12,7 @@ internal sealed class EngineFlow(WorkflowContext flow, EngineCase host) : IProgr
             StatementKind.Call => flow.Call<int>("work", id),
             StatementKind.Child => flow.Call<int>("flow", id),
             StatementKind.Sleep => flow.SleepUntil(host.DueTimeOf(id)),
-            StatementKind.Wait => flow.WaitForEvent<int>(
+            StatementKind.Wait => flow.WaitForEvent<int?>(
                 statement.EventName,
                 host.DueTimeOf(id) - flow.Now
             ),

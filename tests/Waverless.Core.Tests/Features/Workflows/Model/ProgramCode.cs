@@ -48,7 +48,12 @@ internal sealed class ProgramCode(string run, HashSet<string> fixedBugs, Action<
             {
                 var task = Begin(flow, statement, id, last, caught);
                 await task;
-                last = task is Task<int> result ? await result : 0;
+                last = task switch
+                {
+                    Task<int> result => await result,
+                    Task<int?> wait => await wait ?? 0,
+                    _ => 0,
+                };
                 observe($"{id} returns {last} (#{++_observations})");
             }
             catch (Exception failure) when (Observe(id, failure)) { }

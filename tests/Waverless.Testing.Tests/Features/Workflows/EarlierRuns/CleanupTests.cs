@@ -6,7 +6,7 @@ using Waverless.Workflows;
 namespace Waverless.Testing.Workflows;
 
 /// <summary>In a lenient run, a cancellation during a step reaches the code at its next wait.</summary>
-[ExpectsLog(LogId.EventsUnread)]
+[ExpectsLog(LogId.EventsUnread, LogId.DeadLetter)]
 public sealed class CleanupTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);

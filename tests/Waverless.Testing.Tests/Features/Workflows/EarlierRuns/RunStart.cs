@@ -12,6 +12,9 @@ public enum RunStart
     /// <summary>The start that the node writes.</summary>
     Current,
 
+    /// <summary>A run of release 1.4.0 with declared clean-up.</summary>
+    Scoped,
+
     /// <summary>An earlier run that infers its clean-up, and refuses all lossy values.</summary>
     Strict,
 
@@ -60,7 +63,7 @@ internal static class RunStarts
         return id;
     }
 
-    /// <summary>Returns a history record in which a start without a fence waits for the code.</summary>
+    /// <summary>Returns a history record in which an earlier start waits for the code.</summary>
     private static byte[] RecordOf(RunStart start, DateTimeOffset time, string input)
     {
         const byte Version = 1;
@@ -76,13 +79,20 @@ internal static class RunStarts
         writer.Write(NameOf(start));
         writer.Write("/whole");
         writer.Write(JsonSerializer.Serialize(input));
+        if (start == RunStart.Scoped)
+        {
+            writer.Write([1, 0, 0, 0]); // A step without a number, a time and a due time.
+            writer.Write("/needs Waverless 1.3");
+            writer.Write([0, 0]); // The step has neither a type nor data.
+        }
+
         return bytes.ToArray();
     }
 
     private static string NameOf(RunStart start) =>
         start switch
         {
-            RunStart.Strict => "/exact/strict",
+            RunStart.Strict or RunStart.Scoped => "/exact/strict",
             RunStart.Lenient => "/partial",
             RunStart.Interrupting => "",
             RunStart.Lossy => "/lossy",

@@ -5,19 +5,19 @@ using static Waverless.Testing.Workflows.FlowHost;
 namespace Waverless.Testing.Workflows.Mail;
 
 /// <summary>Events that a run has not read when it is stopped or retried.</summary>
-[ExpectsLog(LogId.EventsUnread)]
+[ExpectsLog(LogId.EventsUnread, LogId.DeadLetter)]
 public sealed class RetriedEventTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
     [Fact]
-    public async Task An_event_that_corrected_code_has_read_is_not_unread()
+    public async Task An_event_that_corrected_code_has_read_in_an_earlier_run_is_not_unread()
     {
         await using var flow = await StartAsync(
-            async (context, _) => $"{await context.WaitForEvent<int>("pay")}"
+            async (context, _) => $"{await context.WaitForEvent<int>("pay")}",
+            start: RunStart.Scoped
         );
-        await flow.Workflows.StartOrRaiseAsync(Function, "1", "", "pay", "much");
-        await flow.Host.RunUntilIdleAsync();
+        await flow.RaiseAsync(await flow.BeginAsync(id: "1"), "pay", "much");
 
         flow.Code = async (context, _) => $"{await context.WaitForEvent<string>("pay")}";
         await flow.Workflows.RetryAsync(Function, "1", 0);
@@ -40,7 +40,7 @@ public sealed class RetriedEventTests
             async (context, _) =>
             {
                 await context.Sleep(Hour);
-                return $"{await context.WaitForEvent<int>("pay", 5 * Hour)}";
+                return $"{await context.WaitForEvent<int?>("pay", 5 * Hour)}";
             },
             start: start
         );

@@ -124,8 +124,8 @@ public sealed class StartOrRaiseTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [ExpectsLog(LogId.EventsUnread)]
-    public async Task A_stop_discards_only_the_events_before_it(bool terminates)
+    [ExpectsLog(LogId.EventsUnread, LogId.DeadLetter)]
+    public async Task A_stop_keeps_only_the_events_before_it_from_starting_a_run(bool terminates)
     {
         await using var flow = await StartAsync();
         await SendAsync(flow, "a b");
@@ -215,7 +215,7 @@ public sealed class StartOrRaiseTests
     [Theory]
     [InlineData("plain")]
     [InlineData("keys")]
-    [ExpectsLog(LogId.EventLate)]
+    [ExpectsLog(LogId.EventLate, LogId.DeadLetter)]
     public async Task The_order_of_commits_decides_which_run_gets_an_event(string layout)
     {
         await using var flow = await StartAsync(layout);
@@ -229,7 +229,7 @@ public sealed class StartOrRaiseTests
         );
         await flow.Host.Invoke("app/send", "after");
         await flow.Host.Flow.ResumeAsync(FlowTarget.ForFunction(Function));
-        await flow.Host.RunUntilIdleAsync();
+        await flow.Host.RunUntilIdleAsync().AllowUndeliveredEventsAsync();
 
         Assert.Equal("x:after", Read);
     }
@@ -237,7 +237,7 @@ public sealed class StartOrRaiseTests
     [Theory]
     [InlineData(-1, "\"a\"")]
     [InlineData(1, "\"timeout\"")]
-    [ExpectsLog(LogId.EventLate, LogId.EventsUnread)]
+    [ExpectsLog(LogId.EventLate, LogId.EventsUnread, LogId.DeadLetter)]
     public async Task An_event_wins_only_if_it_was_sent_before_the_timeout(
         int offsetMs,
         string expected
@@ -253,7 +253,7 @@ public sealed class StartOrRaiseTests
         await flow.Host.Invoke("app/send", "a");
         await flow.AdvanceAsync(TimeSpan.FromMilliseconds(5));
         await flow.Host.Flow.ResumeAsync(FlowTarget.ForFunction(Function));
-        await flow.Host.RunUntilIdleAsync();
+        await flow.Host.RunUntilIdleAsync().AllowUndeliveredEventsAsync();
 
         Assert.Equal(expected, await flow.ResultAsync("1"));
     }

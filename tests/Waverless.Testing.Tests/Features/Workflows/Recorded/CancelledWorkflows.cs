@@ -104,7 +104,7 @@ internal sealed class CancelledWorkflows
 
             // The records lack the cancellations that were still queued.
             await workflows.CancelAsync(Function, id);
-            await host.AdvanceAsync(Second * 60);
+            await host.AdvanceAsync(Second * 60).AllowUndeliveredEventsAsync();
             var steps = Ran.Where(one => one.Id == id).Select(one => $" {one.Step}");
             results.Add(
                 $"{id}: {(await workflows.FindAsync(Function, id))!.State}{string.Concat(steps)}"

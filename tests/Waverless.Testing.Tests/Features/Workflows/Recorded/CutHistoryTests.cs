@@ -3,7 +3,13 @@ using Waverless.Workflows;
 namespace Waverless.Testing.Workflows;
 
 /// <summary>Histories that a release has recorded continue with the effects of that release.</summary>
-[ExpectsLog(LogId.WorkflowFailed, LogId.StepsRefused, LogId.EventsUnread, LogId.IneffectiveMember)]
+[ExpectsLog(
+    LogId.WorkflowFailed,
+    LogId.StepsRefused,
+    LogId.EventsUnread,
+    LogId.IneffectiveMember,
+    LogId.DeadLetter
+)]
 public sealed class CutHistoryTests
 {
     [FullRunTheory]

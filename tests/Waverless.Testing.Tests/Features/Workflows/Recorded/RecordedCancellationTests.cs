@@ -8,7 +8,7 @@ public sealed class RecordedCancellationTests
     [Theory]
     [InlineData("1.0.0", "Succeeded", "Cancelled release undo")]
     [InlineData("1.1.0", "Cancelled undo", "Cancelled")]
-    [ExpectsLog(LogId.EventsUnread)]
+    [ExpectsLog(LogId.EventsUnread, LogId.DeadLetter)]
     public async Task Histories_replay_to_their_results(
         string version,
         string any,

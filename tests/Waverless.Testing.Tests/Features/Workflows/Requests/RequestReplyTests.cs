@@ -68,7 +68,7 @@ public sealed class RequestReplyTests
     }
 
     [DeepRunFact]
-    [ExpectsLog(LogId.EventsUnread)]
+    [ExpectsLog(LogId.EventsUnread, LogId.DeadLetter)]
     public Task An_end_fails_more_requests_than_one_commit_holds() =>
         The_end_of_a_history_fails_its_requests_also_after_a_restart("Succeeded", 1_002);
 
@@ -78,7 +78,7 @@ public sealed class RequestReplyTests
     [InlineData("Cancelled", 2)]
     [InlineData("Terminated", 2)]
     [InlineData("ContinueAsNew", 1)]
-    [ExpectsLog(LogId.WorkflowFailed, LogId.EventsUnread)]
+    [ExpectsLog(LogId.WorkflowFailed, LogId.EventsUnread, LogId.DeadLetter)]
     public async Task The_end_of_a_history_fails_its_requests_also_after_a_restart(
         string end,
         int count

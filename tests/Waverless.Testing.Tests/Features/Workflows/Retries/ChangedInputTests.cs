@@ -21,10 +21,10 @@ public sealed class ChangedInputTests
 
     [Theory]
     [InlineData(RunStart.Interrupting, "milk", 1, OtherInput)]
-    [InlineData(RunStart.Current, "milk", 1, OtherInput)]
-    [InlineData(RunStart.Current, "tea", 2, OtherIds)]
+    [InlineData(RunStart.Scoped, "milk", 1, OtherInput)]
+    [InlineData(RunStart.Scoped, "tea", 2, OtherIds)]
     [ExpectsLog(LogId.InputChanged)]
-    public async Task The_status_lists_a_change_and_the_run_continues(
+    public async Task The_status_lists_a_change_and_an_earlier_run_continues(
         RunStart start,
         string item,
         int ids,
@@ -45,15 +45,19 @@ public sealed class ChangedInputTests
     [InlineData(RunStart.Interrupting, "milk", 1, OtherInput)]
     [InlineData(RunStart.Current, "milk", 1, OtherInput)]
     [InlineData(RunStart.Current, "tea", 2, OtherIds)]
+    [InlineData(RunStart.Scoped, "milk", 1, OtherInput)]
     [ExpectsLog(LogId.WorkflowStuck)]
-    public async Task A_declaration_holds_the_run_until_its_retry(
+    public async Task A_new_run_or_a_declaration_holds_the_run_until_its_retry(
         RunStart start,
         string item,
         int ids,
         string change
     )
     {
-        await using var flow = await BeginAsync(start, f => f.HoldsOnChangedInput());
+        await using var flow = await BeginAsync(
+            start,
+            start == RunStart.Current ? null : f => f.HoldsOnChangedInput()
+        );
         flow.Code = CodeOf(item, ids);
         await flow.RaiseAsync(Id, "go");
 
@@ -76,7 +80,7 @@ public sealed class ChangedInputTests
         await using var flow = await FlowHost.StartAsync(
             Starting("tea"),
             waverless => waverless.AddWorkflow<string>("app/other", (_, _) => Task.CompletedTask),
-            holds ? f => f.HoldsOnChangedInput() : null
+            start: holds ? RunStart.Current : RunStart.Scoped
         );
         await flow.BeginAsync(id: Id);
 
@@ -122,10 +126,8 @@ public sealed class ChangedInputTests
 
         next.Code = CodeOf("milk", 1);
         var changed = await Assert.ThrowsAsync<FailedEventsException>(ReplayAsync);
-        Assert.Equal(
-            [(Id, OtherInput), ("two", OtherInput)],
-            changed.Workflows.Select(one => (one.Id, one.Error))
-        );
+        Assert.Equal([Id, "two"], changed.Workflows.Select(one => one.Id));
+        Assert.All(changed.Workflows, one => Assert.Contains(OtherInput, one.Error));
 
         next.Code = (_, _) => Task.FromResult("");
         var mismatched = await Assert.ThrowsAsync<FailedEventsException>(ReplayAsync);
@@ -164,7 +166,9 @@ public sealed class ChangedInputTests
             flow.Host.ReplayWorkflowsAsync("app", export)
         );
 
-        Assert.Equal($"{OtherInput} (tenant 'acme')", Assert.Single(changed.Workflows).Error);
+        var error = Assert.Single(changed.Workflows).Error;
+        Assert.Contains(OtherInput, error);
+        Assert.EndsWith(" (tenant 'acme')", error);
     }
 
     [Fact]
@@ -189,7 +193,9 @@ public sealed class ChangedInputTests
 
         next.Code = CodeOf("milk", 1);
         var changed = await Assert.ThrowsAsync<FailedEventsException>(ReplayAsync);
-        Assert.Equal($"{OtherInput} (tenant 'acme')", Assert.Single(changed.Workflows).Error);
+        var error = Assert.Single(changed.Workflows).Error;
+        Assert.Contains(OtherInput, error);
+        Assert.EndsWith(" (tenant 'acme')", error);
 
         Task<FlowHost> StartAsync() =>
             FlowHost.StartAsync(CodeOf("tea", 1), waverless => waverless.UseTenants(_ => { }));

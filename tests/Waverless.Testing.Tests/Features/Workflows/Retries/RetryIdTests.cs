@@ -97,7 +97,7 @@ public sealed class RetryIdTests : IAsyncDisposable
     [InlineData("nothing")]
     [InlineData("output")]
     [InlineData("change")]
-    public async Task A_bare_compensation_undoes_the_step_before_it(string between)
+    public async Task A_bare_compensation_and_its_named_step_get_new_ids(string between)
     {
         await FailAsync(async flow =>
         {
@@ -108,7 +108,7 @@ public sealed class RetryIdTests : IAsyncDisposable
             flow.OnFailure(() => flow.Step("refund", () => RequestAsync("refund", key)));
             await Send(flow, "ship", usesGuid: true);
         });
-        await RetryAllAsync();
+        await RetryUndoneAsync(1);
 
         Assert.Equal("pay1 ship1 refund1 pay2 ship1 refund2", Requests);
     }
@@ -137,7 +137,7 @@ public sealed class RetryIdTests : IAsyncDisposable
         var done = await RetryAllAsync();
 
         var failure = Assert.Single(await Bulk().ListFailuresAsync(done.Id));
-        Assert.Contains("has no step of its own", failure.Error);
+        Assert.Contains("does not show which step it has undone", failure.Error);
         Assert.Equal(failure.Error, (await PlanAsync()).Obstacle);
         Assert.Equal(requests, Requests);
     }
@@ -152,7 +152,7 @@ public sealed class RetryIdTests : IAsyncDisposable
             flow.OnFailure(() => Send(flow, "release"));
             await Send(flow, "ship");
         });
-        await RetryAllAsync();
+        await RetryUndoneAsync(1, 2);
 
         Assert.Equal(
             [2, 2, 2, 2, 1],
@@ -359,6 +359,12 @@ public sealed class RetryIdTests : IAsyncDisposable
         await _flow.BeginAsync(id: Id);
         await _flow.AdvanceAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(WorkflowState.Failed, (await _flow.FindAsync(Id)).State);
+    }
+
+    private async Task RetryUndoneAsync(params long[] undone)
+    {
+        Assert.True(await _flow.Workflows.RetryUndoneAsync(FlowHost.Function, Id, undone));
+        await _flow.AdvanceAsync(TimeSpan.FromMinutes(1));
     }
 
     private IBulkActions Bulk() => _flow.Host.Services.GetRequiredService<IBulkActions>();

@@ -63,7 +63,7 @@ public sealed class CancelledScopeTests : ScopedFlow
             await Flow.Workflows.RetryAsync(FlowHost.Function, Id, 2)
         );
 
-        Assert.Contains("Retry from step 1", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("possible: 1 ('pay')", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -147,12 +147,12 @@ public sealed class HeldRunTests : ScopedFlow
     }
 
     [Fact]
-    [ExpectsLog(LogId.WorkflowStuck, LogId.StepsRefused, LogId.EventsUnread)]
+    [ExpectsLog(LogId.WorkflowStuck, LogId.StepsRefused, LogId.EventsUnread, LogId.DeadLetter)]
     public async Task Unreadable_events_and_those_after_a_mismatch_count_as_unread()
     {
         await StartAsync(async flow =>
         {
-            await flow.WaitForEvent<int>("count", TimeSpan.FromSeconds(1));
+            await flow.WaitForEvent<int?>("count", TimeSpan.FromSeconds(1));
             await flow.WaitForEvent(_isFixed ? "new" : "old");
         });
         await Flow.RaiseAsync(Id, "count", "many");
@@ -201,7 +201,7 @@ public sealed class HeldRunTests : ScopedFlow
         var status = await ExpectAsync(state, after);
         Assert.Equal(
             !isWatched,
-            $"{status.Error}".Contains("to a later call", StringComparison.Ordinal)
+            $"{status.Error}".Contains("another input", StringComparison.Ordinal)
         );
     }
 
@@ -224,17 +224,22 @@ public sealed class HeldRunTests : ScopedFlow
     [InlineData(1)]
     [InlineData(5_000)]
     [ExpectsLog(LogId.WorkflowStuck)]
-    public async Task A_fix_that_shifts_calls_is_a_mismatch_for_inputs_of_any_size(int length)
+    public async Task A_fix_that_shifts_calls_of_any_size_also_holds_a_run_from_before_2_0(
+        int length
+    )
     {
-        await StartAsync(async flow =>
-        {
-            foreach (var item in _isFixed ? "ab" : "b")
+        await StartAsync(
+            async flow =>
             {
-                await flow.Call("note", new string(item, length));
-            }
+                foreach (var item in _isFixed ? "ab" : "b")
+                {
+                    await flow.Call("note", new string(item, length));
+                }
 
-            Assert.True(_isFixed);
-        });
+                Assert.True(_isFixed);
+            },
+            start: RunStart.Scoped
+        );
         await ExpectAsync(WorkflowState.NeedsAttention, new('b', length));
 
         _isFixed = true;
@@ -271,7 +276,7 @@ public sealed class HeldRunTests : ScopedFlow
     }
 
     [Fact]
-    [ExpectsLog(LogId.EventsUnread)]
+    [ExpectsLog(LogId.EventsUnread, LogId.DeadLetter)]
     public async Task An_unreadable_event_does_not_arrive_again_after_ContinueAsNew()
     {
         await StartAsync(async flow =>

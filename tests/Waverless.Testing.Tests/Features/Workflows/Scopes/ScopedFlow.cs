@@ -30,7 +30,8 @@ public abstract class ScopedFlow : IAsyncDisposable
 
     protected async Task StartAsync(
         Func<WorkflowContext, Task> code,
-        Action<FunctionBuilder>? declare = null
+        Action<FunctionBuilder>? declare = null,
+        RunStart start = RunStart.Current
     )
     {
         Flow = await FlowHost.StartAsync(
@@ -45,9 +46,10 @@ public abstract class ScopedFlow : IAsyncDisposable
                     (string text) => Note(text),
                     f => f.Concurrency(1)
                 ),
-            declare
+            declare,
+            start
         );
-        await Flow.Workflows.StartAsync(FlowHost.Function, "", new WorkflowOptions { Id = Id });
+        await Flow.StartRunAsync(id: Id);
     }
 
     protected async Task CancelWhenIdleAsync()

@@ -16,7 +16,7 @@ public sealed class QueuedStartTests
 
     [Theory]
     [MemberData(nameof(Senders))]
-    [ExpectsLog(LogId.EventsUnread)]
+    [ExpectsLog(LogId.EventsUnread, LogId.DeadLetter)]
     public async Task A_paused_start_can_be_stopped_restarted_and_signaled(
         string sender,
         bool isKeyed
@@ -37,7 +37,7 @@ public sealed class QueuedStartTests
                         : workflows.TerminateAsync(Flow, "1")
                 )
             );
-            await host.RunUntilIdleAsync();
+            await host.RunUntilIdleAsync().AllowUndeliveredEventsAsync();
             Assert.Equal(end, (await workflows.FindAsync(Flow, "1"))!.State);
         }
 
@@ -97,7 +97,7 @@ public sealed class QueuedStartTests
 
     [Theory]
     [MemberData(nameof(Senders))]
-    [ExpectsLog(LogId.EventsUnread)]
+    [ExpectsLog(LogId.EventsUnread, LogId.DeadLetter)]
     public async Task A_restart_and_its_event_wait_for_the_cleanup(string sender, bool isKeyed)
     {
         await using var host = await StartHostAsync(isKeyed);
@@ -110,7 +110,7 @@ public sealed class QueuedStartTests
         await StartAsync(host, sender, 2);
         await StartAsync(host, sender, 3);
         await workflows.RaiseEventAsync(Flow, "1", "add", 10);
-        await host.AdvanceAsync(TimeSpan.FromMinutes(2));
+        await host.AdvanceAsync(TimeSpan.FromMinutes(2)).AllowUndeliveredEventsAsync();
 
         Assert.Equal("12", (await workflows.FindAsync(Flow, "1"))!.Result?.Text);
         await host.AdvanceAsync(TimeSpan.FromDays(40));
@@ -147,7 +147,7 @@ public sealed class QueuedStartTests
     [InlineData("slow", false, "Succeeded slow next")]
     [InlineData("slow wait", false, "Succeeded slow next")]
     [InlineData("slow wait", true, "Cancelled slow")]
-    [ExpectsLog(LogId.EventsUnread)]
+    [ExpectsLog(LogId.EventsUnread, LogId.DeadLetter)]
     public async Task Requests_after_a_restart_in_a_running_cleanup_reach_the_new_run(
         string cleanup,
         bool cancels,

@@ -20,10 +20,11 @@ const columns: Column<RepeatedStep>[] = [
 ];
 
 /** The recorded steps that a retry from a step runs again, or why the retry is refused. */
-export function RetrySteps({ path, tenant, step }: { path: string; tenant: string; step: number }) {
+export function RetrySteps(props: { path: string; tenant: string; step: number; undone: string }) {
+  const { path, tenant, step, undone } = props;
   const { data, error } = useLoad(
-    (signal) => get<WorkflowRetryPreview>(`${path}/retry`, { tenant, step }, signal),
-    [path, step],
+    (signal) => get<WorkflowRetryPreview>(`${path}/retry`, { tenant, step, undone }, signal),
+    [path, step, undone],
   );
   if (error) {
     return <Failure error={error} />;

@@ -182,8 +182,9 @@ export function WorkflowDetail(props: {
               tenant={tenant}
               input={steps.find((item) => item.kind === 'start')?.input}
               onClose={() => setRetried(null)}
-              run={async (input) => {
-                if (await change('The workflow runs again.', 'retry', { step: retried }, input)) {
+              run={async (undone, input) => {
+                const query = { step: retried, undone };
+                if (await change('The workflow runs again.', 'retry', query, input)) {
                   setRetried(null);
                   setPicked(null);
                 }
@@ -291,11 +292,12 @@ function RunAgain(props: {
   path: string;
   tenant: string;
   input: unknown;
-  run: (input?: string) => Promise<void>;
+  run: (undone: string, input?: string) => Promise<void>;
   onClose: () => void;
 }) {
   const recorded = JSON.stringify(props.input, null, 2) ?? '';
   const [input, setInput] = useState(recorded);
+  const [undone, setUndone] = useState('');
   // The API masks sensitive fields. A changed input would replace their values by the mask.
   const isMasked = input !== recorded && recorded.includes(mask) && input.includes(mask);
   const title = `Run again from ${props.step === 0 ? 'the start' : `step ${props.step}`}?`;
@@ -306,11 +308,18 @@ function RunAgain(props: {
         onSubmit={(event) => {
           event.preventDefault();
           // An unchanged input is not sent, because JavaScript changes numbers with many digits.
-          void props.run(input === recorded ? undefined : input);
+          void props.run(undone, input === recorded ? undefined : input);
         }}
       >
         <h2>{title}</h2>
-        <RetrySteps path={props.path} tenant={props.tenant} step={props.step} />
+        <RetrySteps path={props.path} tenant={props.tenant} step={props.step} undone={undone} />
+        <input
+          class="field"
+          aria-label="Steps that OnFailure has undone"
+          placeholder="Steps that OnFailure has undone, such as 1,3, or none"
+          value={undone}
+          onInput={(event) => setUndone(event.currentTarget.value)}
+        />
         <p class="muted">
           The retry undoes no earlier effects. You can change the input of the workflow:
         </p>

@@ -40,8 +40,8 @@ internal static class EventHeaders
         );
 
     /// <summary>Returns the header of the reply to a receiver's call.</summary>
-    public static byte[] ForReply(bool hasSucceeded, long step, string? type) =>
-        ForReceiver(hasSucceeded ? "Result" : "Failure", step, "", type);
+    public static byte[] ForReply(bool hasSucceeded, long step, string name, string? type) =>
+        ForReceiver(hasSucceeded ? "Result" : "Failure", step, name, type);
 
     /// <summary>Returns the HTTP request in the key of a message. Empty if there is none.</summary>
     public static ReadOnlyMemory<byte> RequestIn(ReadOnlyMemory<byte> key)

@@ -34,6 +34,19 @@ internal sealed class FlowModel(OrderModel model, string name, OrderPart program
     /// <summary>Whether compensations have run, and each of them has undone a step.</summary>
     public bool IsFullyUndone => _undos.Count > 0 && _undos.All(part => EntryOf(part)!.IsUndone);
 
+    /// <summary>The steps that an operator names as undone. Null if no bare compensation has run.</summary>
+    public List<string>? Unnamed =>
+        _history.Exists(entry => entry.Undoes is { Form: not UndoForm.Compensable })
+            ?
+            [
+                .. _history
+                    .Where(entry =>
+                        entry is { IsUndone: true, Part.Form: not UndoForm.Compensable }
+                    )
+                    .Select(entry => entry.Part.Name),
+            ]
+            : null;
+
     private bool KeepsEffects =>
         State == Terminated
         || _history.Exists(entry =>
@@ -49,6 +62,7 @@ internal sealed class FlowModel(OrderModel model, string name, OrderPart program
         var outcome = Succeeded;
         foreach (var part in program.Parts.TakeWhile(_ => outcome == Succeeded))
         {
+            _undos.AddRange(program.UndoneBefore(part));
             outcome = Run(part);
         }
 
@@ -61,7 +75,9 @@ internal sealed class FlowModel(OrderModel model, string name, OrderPart program
                 return;
             }
 
-            EntryOf(part)!.IsUndone = undo.State == Succeeded && part.Kind != PartKind.Wait;
+            var entry = EntryOf(part)!;
+            entry.IsUndone =
+                (undo.State, entry.State) is (Succeeded, Succeeded) && part.Kind != PartKind.Wait;
             Order.HasLostRefund |= undo.State != Succeeded && parent is not null;
         }
 
@@ -88,7 +104,8 @@ internal sealed class FlowModel(OrderModel model, string name, OrderPart program
     }
 
     /// <summary>Returns the steps that a retry repeats. Null if the workflow is reported.</summary>
-    public List<Entry>? Plan()
+    /// <param name="hasNames">Whether an operator has named the undone steps.</param>
+    public List<Entry>? Plan(bool hasNames = false)
     {
         var code = _history.FindAll(entry => entry.Undoes is null);
         var undos = _history.FindAll(entry => entry.Undoes is not null);
@@ -98,9 +115,13 @@ internal sealed class FlowModel(OrderModel model, string name, OrderPart program
                 undos.Any(undo => undo.State != Succeeded)
                 && model.Applies(OrderRule.FailedCompensation)
             )
+            || (Unnamed is not null && !hasNames && model.Applies(OrderRule.UnnamedCompensation))
             || (
-                undos.Any(undo => undo.Undoes!.Kind == PartKind.Wait)
-                && model.Applies(OrderRule.CompensationWithoutStep)
+                State == Failed
+                && undos.Count > 0
+                && IsRethrown(last!)
+                && !code[^1].IsUndone
+                && model.Applies(OrderRule.WorkOfHandler)
             )
             || (
                 undos.Count == 0
@@ -134,6 +155,11 @@ internal sealed class FlowModel(OrderModel model, string name, OrderPart program
                 : !model.Applies(OrderRule.OtherStepKeepsKey);
             _renewals[entry.Part.Name] =
                 _renewals.GetValueOrDefault(entry.Part.Name) + (isRenewed ? 1 : 0);
+        }
+
+        foreach (var undo in _history.Where(entry => entry.Undoes is not null))
+        {
+            _renewals[undo.Part.Name] = _renewals.GetValueOrDefault(undo.Part.Name) + 1;
         }
 
         _history.RemoveAll(entry => entry.Undoes is not null || plan.Contains(entry));
@@ -171,7 +197,10 @@ internal sealed class FlowModel(OrderModel model, string name, OrderPart program
         }
 
         var state = Perform(part).State;
-        if (state == Succeeded && part.Undo is not null)
+        var isAdded =
+            part.Form == UndoForm.OnFailureBefore
+            || (state == Succeeded && part.Form != UndoForm.OnFailureAtEnd);
+        if (isAdded && part.Undo is not null)
         {
             _undos.Add(part);
         }
@@ -217,8 +246,7 @@ internal sealed class FlowModel(OrderModel model, string name, OrderPart program
                 };
                 break;
             default:
-                var key =
-                    $"{name} {part.Name} {_renewals.GetValueOrDefault((undoes ?? part).Name)}";
+                var key = $"{name} {part.Name} {_renewals.GetValueOrDefault(part.Name)}";
                 entry.State = model.Provider.Request(name, part, key) ? Succeeded : Failed;
                 break;
         }

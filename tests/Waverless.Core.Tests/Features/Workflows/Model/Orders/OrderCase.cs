@@ -96,7 +96,7 @@ internal sealed class OrderCase(int seed, OrderRule? mutation = null)
                 EndOutage(Pick(_model.Provider.Outages.Order(StringComparer.Ordinal)));
                 break;
             case < 29:
-                await RetryAsync();
+                await RetryAsync(Pick(_model.Flows.Where(CanBeRetried)));
                 break;
             case < 35:
                 await BulkAsync(BulkAction.Retry, Search());
@@ -154,35 +154,44 @@ internal sealed class OrderCase(int seed, OrderRule? mutation = null)
         }
     }
 
-    private async Task RetryAsync()
+    private static bool CanBeRetried(FlowModel flow) =>
+        flow
+            is { Parent: null, State: Failed }
+                or { Parent: null, State: Cancelled, IsFullyUndone: true };
+
+    private static string NameOf(WorkflowStep step) =>
+        step.Kind == "call" ? OrderEngine.TextOf(step.Input).Split(' ')[0] : step.Name;
+
+    private async Task RetryAsync(FlowModel? flow)
     {
-        var orders = _model.Flows.Where(one =>
-            one
-                is { Parent: null, State: Failed }
-                    or { Parent: null, State: Cancelled, IsFullyUndone: true }
-        );
-        if (Pick(orders) is not { } flow)
+        if (flow is null)
         {
             return;
         }
 
-        _log.Add($"Retry {flow.Name}, which is {flow.State}");
+        var names = flow.Unnamed;
+        _log.Add(
+            $"Retry {flow.Name}, which is {flow.State}. Undone: {string.Join(' ', names ?? [])}"
+        );
         var (function, id) = _engine.Flows[flow.Name];
-        var expected = flow.Plan();
+        var expected = flow.Plan(hasNames: true);
+        var history = (await _engine.Workflows.ReadHistoryAsync(function, id))!;
+        var undone = names?.ConvertAll(name =>
+            history.Single(step => step.Number > 0 && NameOf(step) == name).Number
+        );
+
         // Only a failed workflow has a default step, so the operator chooses the first undone one.
-        var history =
-            flow.State == Failed ? [] : await _engine.Workflows.ReadHistoryAsync(function, id);
-        var first = history!.FirstOrDefault(step => step.IsUndone)?.Number;
-        var plan = (await _engine.Workflows.PlanRetryAsync(function, id, first))!;
+        var first =
+            flow.State == Failed
+                ? default(long?)
+                : history
+                    .First(step => step.IsUndone || undone?.Contains(step.Number) == true)
+                    .Number;
+        var plan = undone is null
+            ? (await _engine.Workflows.PlanRetryAsync(function, id, first))!
+            : (await _engine.Workflows.PlanRetryUndoneAsync(function, id, undone, first))!;
         var steps = plan
-            .Steps.Select(step =>
-                (
-                    Name: step.Kind == "call"
-                        ? OrderEngine.TextOf(step.Input).Split(' ')[0]
-                        : step.Name,
-                    step.IsUndone
-                )
-            )
+            .Steps.Select(step => (Name: NameOf(step), step.IsUndone))
             .Where(step => _parts.ContainsKey(step.Name));
         _log.Add($"  {plan.Obstacle}");
         Compare(
@@ -193,7 +202,12 @@ internal sealed class OrderCase(int seed, OrderRule? mutation = null)
         {
             Covered.UnionWith(flow.State == Cancelled ? [OrderRule.RetryAfterCancellation] : []);
             flow.Retry(expected);
-            await _engine.Workflows.RetryAsync(function, id, plan.Step);
+            Covered.UnionWith(undone is [_, ..] ? [OrderRule.StepsAreNamed] : []);
+            await (
+                undone is null
+                    ? _engine.Workflows.RetryAsync(function, id, plan.Step)
+                    : _engine.Workflows.RetryUndoneAsync(function, id, undone, plan.Step)
+            );
         }
     }
 
@@ -253,6 +267,16 @@ internal sealed class OrderCase(int seed, OrderRule? mutation = null)
         {
             await BulkAsync(BulkAction.Retry, new());
             await SettleAsync();
+            foreach (
+                var reported in _model.Flows.FindAll(one =>
+                    CanBeRetried(one) && one.Unnamed is not null
+                )
+            )
+            {
+                await RetryAsync(reported);
+                await SettleAsync();
+            }
+
             while (
                 _difference is null
                 && _model.Flows.FindLast(one => one.State == Running && WaitsOf(one).Any())

@@ -58,12 +58,17 @@ internal sealed class OrderEngine(Sim sim, Dictionary<string, OrderPart> parts, 
         var program = parts[TextOf(input)];
         if (NameOf(flow.Id) is null)
         {
-            var earlier = Flows.Keys.Count(name => name.Split('#')[0] == program.Name);
-            Flows[$"{program.Name}#{earlier}"] = (program.Function, flow.Id);
+            var runs = Flows.Keys.Count(name => name.Split('#')[0] == program.Name);
+            Flows[$"{program.Name}#{runs}"] = (program.Function, flow.Id);
         }
 
         foreach (var part in program.Parts)
         {
+            foreach (var earlier in program.UndoneBefore(part))
+            {
+                flow.OnFailure(() => PerformAsync(flow, earlier.Undo!));
+            }
+
             try
             {
                 await RunAsync(flow, part);
@@ -83,7 +88,7 @@ internal sealed class OrderEngine(Sim sim, Dictionary<string, OrderPart> parts, 
 
     private async Task RunAsync(WorkflowContext flow, OrderPart part)
     {
-        if (part.Undo is null)
+        if (part.Undo is null || part.Form == UndoForm.OnFailureAtEnd)
         {
             await PerformAsync(flow, part);
         }
@@ -94,12 +99,21 @@ internal sealed class OrderEngine(Sim sim, Dictionary<string, OrderPart> parts, 
                 () => PerformAsync(flow, part.Undo)
             );
         }
+        else if (part.Form == UndoForm.OnFailureBefore)
+        {
+            flow.OnFailure(() => PerformAsync(flow, part.Undo));
+            await PerformAsync(flow, part);
+        }
         else
         {
             await PerformAsync(flow, part);
             if (part.Form == UndoForm.OnFailureAfterOutput)
             {
                 await flow.AppendOutput("done");
+            }
+            else if (part.Form == UndoForm.OnFailureAfterStep)
+            {
+                await flow.Step("mail", () => Task.CompletedTask);
             }
 
             flow.OnFailure(() => PerformAsync(flow, part.Undo));

@@ -10,7 +10,8 @@ internal enum OrderRule
     UndoneStepGetsNewKey,
     OtherStepKeepsKey,
     FailedCompensation,
-    CompensationWithoutStep,
+    UnnamedCompensation,
+    WorkOfHandler,
     StepsAfterFailure,
     ChildIsLeftToAncestor,
     CleanupIsSpared,
@@ -22,6 +23,7 @@ internal enum OrderRule
     RetryAfterCancellation,
     CrashDuringWork,
     ShippedAfterRefund,
+    StepsAreNamed,
 }
 
 /// <summary>The workflows of a case and the bulk actions on them, as the manual describes them.</summary>

@@ -15,6 +15,11 @@ internal enum UndoForm
     Compensable,
     OnFailure,
     OnFailureAfterOutput,
+    OnFailureAfterStep,
+    OnFailureBefore,
+
+    /// <summary>Directly before the last part of the workflow.</summary>
+    OnFailureAtEnd,
 }
 
 /// <summary>A workflow, or a part of its code. The name is unique in a case.</summary>
@@ -45,7 +50,16 @@ internal sealed record OrderPart(string Name, PartKind Kind)
 
     public int Amount { get; init; } = 1;
 
+    /// <summary>Whether a refund leaves out the accounts without a payment.</summary>
+    public bool IsConditional { get; init; }
+
     public string Function => $"{App}/flow";
+
+    /// <summary>Returns the earlier parts whose compensations the code adds before a part.</summary>
+    public IEnumerable<OrderPart> UndoneBefore(OrderPart next) =>
+        Parts.Where(part =>
+            next == Parts[^1] && part is { Form: UndoForm.OnFailureAtEnd, Undo: not null }
+        );
 
     public IEnumerable<OrderPart> Flatten() =>
         Parts
@@ -59,7 +73,13 @@ internal sealed class OrderGenerator(Random random, bool hasBranches)
 {
     public static readonly string[] Apps = ["shop", "post", "depot", "bank"];
 
-    public OrderPart Order(string name) => Workflow(name, depth: 0, isBooked: true);
+    private bool _hasBareCompensations;
+
+    public OrderPart Order(string name)
+    {
+        _hasBareCompensations = random.Next(3) > 0;
+        return Workflow(name, depth: 0, isBooked: true);
+    }
 
     /// <summary>A workflow's payments are booked only if each ancestor needs and compensates them.</summary>
     private OrderPart Workflow(string name, int depth, bool isBooked)
@@ -83,10 +103,9 @@ internal sealed class OrderGenerator(Random random, bool hasBranches)
         {
             0 => new(name, PartKind.Wait) { Undo = Refund(name, []), Form = UndoForm.OnFailure },
             < 9 => new(name, PartKind.Wait),
-            < 14 when depth < 2 => Child(name, depth, isBooked) with { Form = Form() },
-            < 18 when depth < 2 => Child(name, depth, isBooked: false) with
+            < 14 when depth < 2 => WithForm(Child(name, depth, isBooked)),
+            < 18 when depth < 2 => WithForm(Child(name, depth, isBooked: false)) with
             {
-                Form = Form(),
                 Fallback = Effect($"{name}.courier", isBooked: false) with
                 {
                     Kind = PartKind.Step,
@@ -95,20 +114,45 @@ internal sealed class OrderGenerator(Random random, bool hasBranches)
                 IsRethrown = random.Next(5) == 0,
             },
             > 33 when hasBranches => Parallel(name, depth, isBooked),
-            _ => Effect(name, isBooked) with { Form = Form() },
+
+            // A child would keep the payment if it failed before it had added the compensation.
+            _ => WithForm(
+                Effect(name, isBooked),
+                depth == 0 ? UndoForm.OnFailureAtEnd : UndoForm.OnFailureBefore
+            ),
         };
 
-    private UndoForm Form() => (UndoForm)Math.Max(0, random.Next(-1, 3));
+    private OrderPart WithForm(OrderPart part, UndoForm last = UndoForm.OnFailureBefore)
+    {
+        var form = _hasBareCompensations
+            ? (UndoForm)random.Next((int)last + 1)
+            : UndoForm.Compensable;
+        return part with
+        {
+            Form = form,
+            Undo =
+                form == UndoForm.OnFailureBefore && part.Undo is { } undo
+                    ? Conditional(undo)
+                    : part.Undo,
+        };
+    }
+
+    private static OrderPart Conditional(OrderPart undo) =>
+        undo with
+        {
+            IsConditional = true,
+            Parts = [.. undo.Parts.Select(Conditional)],
+        };
 
     private OrderPart Parallel(string name, int depth, bool isBooked)
     {
         OrderPart[] branches =
         [
-            Effect($"{name}a", isBooked) with
+            WithForm(Effect($"{name}a", isBooked), UndoForm.OnFailure) with
             {
                 DurationMs = 0,
             },
-            Effect($"{name}b", isBooked) with
+            WithForm(Effect($"{name}b", isBooked), UndoForm.OnFailure) with
             {
                 DurationMs = 150,
             },

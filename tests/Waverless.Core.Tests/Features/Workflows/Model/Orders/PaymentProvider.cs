@@ -33,6 +33,11 @@ internal sealed class PaymentProvider
         );
         foreach (var account in isUp && _accepted.Add(key) ? effect.Accounts : [])
         {
+            if (effect.IsConditional && Balances.GetValueOrDefault(account) == 0)
+            {
+                continue;
+            }
+
             Balances[account] = Balances.GetValueOrDefault(account) + effect.Amount;
             if (effect.Amount < 0)
             {
