@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Microsoft.Extensions.Logging;
 using Waverless.Invocations;
 
@@ -34,6 +35,7 @@ public sealed record ScriptTrial
     public IReadOnlyList<ScriptMessage> Messages { get; init; } = [];
 
     /// <summary>Whether the output is read by the rules for JavaScript.</summary>
+    [JsonIgnore]
     internal bool IsTyped { get; init; }
 }
 
