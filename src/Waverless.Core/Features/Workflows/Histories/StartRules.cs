@@ -37,6 +37,7 @@ internal readonly struct StartRules(HistoryItem start)
         {
             Losses = Policy switch
             {
+                ExactValues when start.IsExact => LossPolicy.RefuseStale,
                 ExactValues => LossPolicy.RefuseAll,
                 PartialValues => RefuseCorruption,
                 LossyValues => LossPolicy.Ignore,
