@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.EndToEnd.Guides;
 using Waverless.Entities;
+using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -239,6 +240,7 @@ internal sealed partial record Lot(int Id, [property: Index] int Grade, [propert
 }
 
 [Entity("lot_{Id}")]
+[FormerMember("grade")]
 internal sealed partial record ChangedLot(
     int Id,
     [property: Index, JsonPropertyName("g")] int Grade,
