@@ -25,7 +25,7 @@ public sealed class FunctionsNode : IAsyncLifetime
           set_in_batch: {messages: , batch: {events: 3, within: 1m}, kvs: {"item_{}": [set]}}
           answer: {rpc: , kvs: {"item_{}": [set]}}
           answer_in_batch: {messages: , batch: {events: 3, within: 1m}, kvs: {"item_{}": [set]}}
-          cgi: {http.post: {answer: cgi}, kvs: {"item_{}": [set]}}
+          cgi: {http.post: {call: indirect, answer: cgi}, kvs: {"item_{}": [set]}}
           delete: {rpc: , kvs: {"item_{}": [delete]}}
           condition: {rpc: , kvs: {"once_{}": [set, get], "once_{}_never": [get]}}
           lock: {rpc: , kvs: {"count_{}": [set, get]}}
