@@ -226,10 +226,11 @@ internal sealed class EventSettlement(
             : DeadLetterAsync(lane, pending, error, text, stackTrace);
 
     /// <summary>Returns whether an event is a message whose sender has named an ordering key.</summary>
-    /// <remarks>The node also gives such keys to receivers, merged messages and its own functions.</remarks>
+    /// <remarks>The node also gives such keys to receivers, timers, merges and its own functions.</remarks>
     private bool MustKeepOrder(FunctionLane lane, EventRecord record) =>
         record.IsOrderedMessage
         && !record.Has(EventTraits.Addressed | EventTraits.Merged)
+        && !record.IsOccurrence
         // Without a partition key, equal ordering keys can belong to different tenants.
         && !UnreadableKeys.LacksKey(record)
         && !(

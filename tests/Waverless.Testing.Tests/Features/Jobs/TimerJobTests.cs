@@ -131,6 +131,25 @@ public sealed class TimerJobTests : JobHost
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
+    public async Task A_timer_continues_after_its_job_has_failed_for_good()
+    {
+        Runs.Failures = 1_000;
+        var daily = FunctionTimer.Every(TimeSpan.FromDays(1));
+        await Timers.SetAsync(ScannerJobs.Flaky("run").ToTimer("flaky", daily));
+        await Host.Flow.PauseAsync(Waverless.Flow.FlowTarget.ForFunction("jobs/cleaner.sweep"));
+        await Assert.ThrowsAsync<FailedEventsException>(() =>
+            Host.AdvanceAsync(TimeSpan.FromHours(30))
+        );
+
+        Runs.Failures = 0;
+        await Host.AdvanceAsync(TimeSpan.FromDays(1));
+
+        var last = await FindAsync((await Timers.GetLastJobAsync("flaky"))!.Id);
+        Assert.Equal(JobState.Succeeded, last.State);
+    }
+
+    [Fact]
     public async Task A_one_time_timer_that_is_set_again_cancels_its_waiting_job()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
