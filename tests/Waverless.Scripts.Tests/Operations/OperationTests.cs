@@ -65,6 +65,23 @@ public sealed class OperationTests(OperationsHost host) : IClassFixture<Operatio
         );
 
     [Fact]
+    public async Task A_list_without_a_limit_has_the_keys_of_all_pages()
+    {
+        var app = await host.DeployAsync(
+            "return [(await store.list()).entries.length, (await store.listKeys()).keys.length];"
+        );
+        await host
+            .Node.Store(app)
+            .CommitManyAsync(
+                Enumerable.Range(0, 2001),
+                (batch, number) => batch.Set($"k{number}", "1"u8),
+                Ct
+            );
+
+        Assert.Equal("[2001,2001]", await host.Node.CallAsync($"{app}/run"));
+    }
+
+    [Fact]
     public async Task A_blob_is_read_as_its_content()
     {
         var app = await host.DeployAsync(

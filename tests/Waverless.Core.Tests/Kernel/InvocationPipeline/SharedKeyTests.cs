@@ -232,6 +232,7 @@ public sealed class SharedKeyTests
     public void A_scan_of_a_shared_range_returns_only_shared_keys_in_pages(CommitMode mode)
     {
         Owner(KeyOperations.Get);
+        _owner.Function("keep", f => f.Rpc().Reads("box_{}_private"), _ => Task.CompletedTask);
         var seen = new List<string>();
         User(
             "scan",

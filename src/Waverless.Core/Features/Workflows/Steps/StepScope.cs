@@ -181,7 +181,7 @@ internal sealed class StepScope(
                 && host.Run.Find<InvocationBlobs>()?.FindUnset() is { } unset
             )
             {
-                throw new InvalidOperationException(unset);
+                throw new StepFailedException(unset);
             }
 
             if (!_isClosed && _database is { NeedsSave: true })

@@ -355,13 +355,13 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
             : FilterAsync(result);
     }
 
-    /// <summary>Fails a run that would succeed without a blob that it has written.</summary>
+    /// <summary>Fails a run that has forgotten a blob. A retry would only write it again.</summary>
     private InvocationResult CheckBlobs(in InvocationResult result) =>
         run.Find<InvocationBlobs>() is { } blobs
         && result is { IsCompleted: true, HttpStatus: < 400 }
         && run.Call.Batch is not { HasFailed: true }
         && blobs.FindUnset() is { } error
-            ? InvocationResult.Fail(InvocationStatus.Failed, error)
+            ? InvocationResult.Fail(InvocationStatus.PermissionDenied, error)
             : result;
 
     private async ValueTask<FunctionOutcome> FlushAsync(IRunBuffer buffer, InvocationResult result)
