@@ -113,6 +113,24 @@ public sealed class PartialWorkTests
         Assert.Equal((state, log), await RunAsync(flow));
     }
 
+    [Theory]
+    [InlineData(false, "Failed", "attempt attempt undo")]
+    [InlineData(true, "NeedsAttention", "attempt attempt")]
+    public async Task A_late_step_keeps_its_compensation(bool needsResult, string state, string log)
+    {
+        await using var flow = await StartAsync(context =>
+        {
+            Task<int> ImportAsync() => context.Step("import", StepAsync);
+            Task UndoAsync() => context.Step("undo", () => LogAsync("undo"));
+
+            return needsResult
+                ? context.Compensable(ImportAsync, _ => UndoAsync())
+                : context.Compensable(ImportAsync, UndoAsync);
+        });
+
+        Assert.Equal((state, log), await RunAsync(flow));
+    }
+
     [Fact]
     public async Task A_workflow_cannot_accept_partial_work_for_all_its_steps()
     {
