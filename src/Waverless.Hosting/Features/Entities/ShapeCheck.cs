@@ -56,7 +56,10 @@ internal static class ShapeCheck
                 function.Manifest.Messages
                 || function.Manifest.IsWorkflow
                 || function.Manifest.Timer is not null
-            from use in UsesOf(code.Find(function.Address)!, function.Manifest)
+            let own = code.Find(function.Address)
+            // The functions that the node adds for a split have no .NET code.
+            where own is not null
+            from use in UsesOf(own, function.Manifest)
             where use.Type is not null
             select (function.Address.Function, use.Name, use.Type!);
         await entities.Functions!.CheckAsync(
