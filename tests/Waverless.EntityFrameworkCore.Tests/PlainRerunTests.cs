@@ -22,6 +22,8 @@ public sealed class PlainRerunTests(Databases databases)
     [InlineData("commit", 1, true)]
     [InlineData("rollback first", 1, false)]
     [InlineData("if absent", 1, false)]
+    [InlineData("settings", 1, false)]
+    [InlineData("select and sql", 1, true)]
     [InlineData("declared", 2, false)]
     [InlineData("throw first", 2, false)]
     public async Task A_second_write_is_refused_only_in_a_rerun_after_committed_rows(
@@ -108,6 +110,16 @@ public sealed class PlainRerunTests(Databases databases)
         if (how == "sql")
         {
             await db.Database.ExecuteSqlAsync($"INSERT INTO Notes (Text) VALUES ({how})");
+        }
+        else if (how == "select and sql")
+        {
+            await db.Database.ExecuteSqlAsync($"SELECT 1; INSERT INTO Notes (Text) VALUES ({how})");
+        }
+        else if (how == "settings")
+        {
+            await db.Database.ExecuteSqlRawAsync("PRAGMA cache_size = 100;");
+            await db.Database.ExecuteSqlRawAsync(" select 1");
+            await (isFirst ? Task.CompletedTask : db.WriteAsync(how));
         }
         else if (how is "commit" or "rollback first")
         {

@@ -77,7 +77,7 @@ internal sealed class PlainSaves
         InterceptionResult<int> result
     )
     {
-        if (IsStatementOfCode(eventData))
+        if (IsStatementOfCode(eventData) && !IsReadOrSetting(command))
         {
             Writer.Of(eventData.Context)?.DemandFirst();
         }
@@ -94,7 +94,8 @@ internal sealed class PlainSaves
 
     public int NonQueryExecuted(DbCommand command, CommandExecutedEventData eventData, int result)
     {
-        if (IsStatementOfCode(eventData))
+        // A statement that reports no count of rows returns -1.
+        if (IsStatementOfCode(eventData) && (result > 0 || !IsReadOrSetting(command)))
         {
             OnWritten(eventData.Context, result);
         }
@@ -133,7 +134,19 @@ internal sealed class PlainSaves
     private static bool IsStatementOfCode(CommandEventData command) =>
         command.CommandSource is not (CommandSource.Migrations or CommandSource.SaveChanges);
 
-    // A statement that reports no count of rows returns -1.
+    /// <summary>Returns whether a command is a single SELECT, SET or PRAGMA.</summary>
+    private static bool IsReadOrSetting(DbCommand command)
+    {
+        var text = command.CommandText.AsSpan().Trim().TrimEnd(';');
+        var end = text.IndexOfAny(" \t\r\n");
+        return end > 0 && !text.Contains(';') && IsReadOrSetting(text[..end]);
+    }
+
+    private static bool IsReadOrSetting(ReadOnlySpan<char> keyword) =>
+        keyword.Equals("SELECT", StringComparison.OrdinalIgnoreCase)
+        || keyword.Equals("SET", StringComparison.OrdinalIgnoreCase)
+        || keyword.Equals("PRAGMA", StringComparison.OrdinalIgnoreCase);
+
     private static void OnWritten(DbContext? context, int rows)
     {
         if (rows == 0 || Writer.Of(context) is not { } writer)
