@@ -255,8 +255,10 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
             ? open
             : throw new InvalidOperationException(
                 $"'{open.Name}' has a transaction or save that another task has begun, or an async method "
-                    + "that has returned. To join it, begin it in the calling method, in one of its callers "
-                    + "or in a helper without 'async', or name it with InTransaction(transaction). "
+                    + "that has returned. To join it, begin it in the calling method or in one of its "
+                    + "callers, or name it with InTransaction(transaction). A helper that keeps it in a "
+                    + "field must not be async: 'Task BeginAsync() { _transaction = "
+                    + "db.Database.BeginTransaction(); return Task.CompletedTask; }'. "
                     + Advice
             );
     }
