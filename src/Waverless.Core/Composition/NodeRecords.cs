@@ -47,6 +47,7 @@ internal static class NodeRecords
             .. IdempotencyKinds.Create(),
             new IndexSummary(),
             new UnownedKind(ShapeRecords.Prefix),
+            new RecordedPatterns(parts.Engine),
             new TenantVersionCheck(),
         ]);
         CheckPrefixes(plugins.Of<RecordKind>());

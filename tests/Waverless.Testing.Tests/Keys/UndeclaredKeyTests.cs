@@ -139,11 +139,18 @@ public sealed class UndeclaredKeyTests
                         await context.Query<ClubMember>().AllAsync().CountAsync(),
                     f => f.Rpc().Reads<ClubMember>()
                 )
+                .AddFunction(
+                    "club/scan",
+                    async (FunctionContext context) =>
+                        await context.ScanAsync("member_").CountAsync(),
+                    f => f.Rpc().Reads("member_{}")
+                )
         );
 
         await host.Store("club").SaveAsync(new ClubMember("ann@example.org"));
         await host.Store("club").SaveAsync(new ClubCard(1));
 
         Assert.Equal(1, await host.Invoke<int>("club/count"));
+        Assert.Equal(1, await host.Invoke<int>("club/scan"));
     }
 }

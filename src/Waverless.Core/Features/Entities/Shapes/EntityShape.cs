@@ -25,7 +25,7 @@ internal sealed class EntityShape
     /// <summary>Accepts the unknown members that entities had before their record.</summary>
     public Predicate<string> IsLeftover { get; }
 
-    private KvKey Key => ShapeRecords.KeyOf(_app, $"entity/{_kind.Pattern}");
+    private KvKey Key => ShapeRecords.KeyOfEntities(_app, _kind.Pattern.Text);
 
     /// <summary>Returns whether the type can be used without <see cref="CheckAsync"/>.</summary>
     public bool IsChecked(bool isWrite) => isWrite ? _isRecorded : _facts is not null;

@@ -17,7 +17,7 @@ internal sealed class ShapeRecords(
 {
     public const string Prefix = "shape/";
 
-    private static readonly PartitionId Partition = new(PartitionId.MetadataApp, 0);
+    public static readonly PartitionId Partition = new(PartitionId.MetadataApp, 0);
 
     public IStorageEngine Engine => engine;
 
@@ -31,6 +31,9 @@ internal sealed class ShapeRecords(
     public bool IsNewStore { get; set; }
 
     public static KvKey KeyOf(string app, string subject) => $"{Prefix}{app}/{subject}";
+
+    public static KvKey KeyOfEntities(string app, string pattern) =>
+        KeyOf(app, $"entity/{pattern}");
 
     /// <exception cref="StorageException">The metadata is unavailable.</exception>
     public async ValueTask<ShapeFacts> ReadAsync(KvKey key) =>

@@ -44,6 +44,10 @@ internal sealed class DeclaredKeys
 
     public bool HasTriggers => _triggers is not [];
 
+    /// <summary>Returns a stored key without its tenant.</summary>
+    public ReadOnlySpan<byte> LocalOf(ReadOnlySpan<byte> stored) =>
+        _hasTenants ? TenantKeys.Local(stored) : stored;
+
     /// <summary>Returns why a stored key must not be written, or null.</summary>
     public string? FindMissedTrigger(ReadOnlySpan<byte> key) =>
         FindMissed(_triggers, key) is { } trigger
@@ -74,9 +78,10 @@ internal sealed class DeclaredKeys
         }
 
         // Only trusted code may learn a key that it cannot read.
-        var name = function.App.Manifest.IsManaged && owner is null
-            ? $"the key {KeyText.Format(LocalOf(key))}"
-            : "a key";
+        var name =
+            function.App.Manifest.IsManaged && owner is null
+                ? $"the key {KeyText.Format(LocalOf(key))}"
+                : "a key";
         return $"The scan of '{function.Address}' would omit {name}, which resembles '{pattern}' and matches "
             + $"no declared pattern. {Advice}";
     }
@@ -130,7 +135,12 @@ internal sealed class DeclaredKeys
 
         return DerivedKeys.Contains(key);
     }
+}
 
-    private ReadOnlySpan<byte> LocalOf(ReadOnlySpan<byte> stored) =>
-        _hasTenants ? TenantKeys.Local(stored) : stored;
+/// <summary>Knows the patterns of the entity types that an app has used, which need no declaration.</summary>
+internal interface IEntityPatterns : IPlugin
+{
+    /// <summary>Returns whether a key without its tenant matches the pattern of an entity type.</summary>
+    /// <exception cref="StorageException">The metadata is unavailable.</exception>
+    ValueTask<bool> MatchesAsync(string app, KvKey key, CancellationToken ct);
 }

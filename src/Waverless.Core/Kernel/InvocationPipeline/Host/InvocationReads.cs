@@ -193,7 +193,7 @@ internal readonly struct InvocationReads(InvocationRun run)
             .ToList();
         if (entries.Count < page.Entries.Count && !range.IsOfEntities)
         {
-            DemandDeclared(scan, page);
+            await DemandDeclaredAsync(scan, page, ct);
         }
 
         page =
@@ -261,7 +261,11 @@ internal readonly struct InvocationReads(InvocationRun run)
     }
 
     /// <summary>Throws if a scan would omit a key that no pattern of its app matches.</summary>
-    private void DemandDeclared(QualifiedScan scan, KvPage page)
+    private async ValueTask DemandDeclaredAsync(
+        QualifiedScan scan,
+        KvPage page,
+        CancellationToken ct
+    )
     {
         var app = scan.Partition.App;
         var declared = run.Catalog.KeysOf(app);
@@ -271,10 +275,28 @@ internal readonly struct InvocationReads(InvocationRun run)
             if (
                 declared?.FindMissedScan(entry.Key.Span, run.Function, owner) is { } reason
                 && !run.Permissions.MayRead(scan.Qualify(entry.Key))
+                && !await IsEntityAsync(
+                    app,
+                    new KvKey(declared.LocalOf(entry.Key.Span).ToArray()),
+                    ct
+                )
             )
             {
                 throw new InvocationRefusedException(InvocationStatus.PermissionDenied, reason);
             }
+        }
+    }
+
+    private async ValueTask<bool> IsEntityAsync(string app, KvKey key, CancellationToken ct)
+    {
+        try
+        {
+            return run.Catalog.Plugins.Find<IEntityPatterns>() is { } entities
+                && await entities.MatchesAsync(app, key, ct);
+        }
+        catch (StorageException failure)
+        {
+            throw CommitFailures.ToException(failure);
         }
     }
 
