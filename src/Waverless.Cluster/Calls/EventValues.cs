@@ -79,10 +79,10 @@ internal sealed class EventValues(IStorageEngine engine, PartitionOwners owners)
 
     /// <summary>
     /// Returns whether the value of an event's key can be sent with the event. False if the event
-    /// already contains the value (<c>value: at_event</c>), or if the key belongs to another app.
+    /// already contains the value, or if the key belongs to another app.
     /// </summary>
     private static bool CanSendValue(EventRecord record) =>
         record.Kind == EventKind.KeySet
-        && (record.Flags & EventFlags.HasValue) == 0
+        && record.ValueFlags == EventFlags.None
         && !record.Key.Span.StartsWith("@"u8);
 }

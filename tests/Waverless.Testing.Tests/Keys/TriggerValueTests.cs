@@ -3,6 +3,7 @@ using CsCheck;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Entities;
+using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Kv;
 using Waverless.Runtime;
@@ -82,7 +83,11 @@ public sealed class TriggerValueTests
     [InlineData("update", 2, 2, true)]
     [InlineData("save the current entity", 2, 2, true)]
     [InlineData("try", 2, 2, false)]
-    [InlineData("delete", 2, 2, false)]
+    [InlineData("save a new state after a read", 2, 7, true)]
+    [InlineData("save a new state after an update", 2, 7, true)]
+    [InlineData("try a new state twice", 2, 2, false)]
+    [InlineData("delete", 2, null, null)]
+    [InlineData("delete the key", 2, null, null)]
     [InlineData("delete", 1, null, null)]
     [InlineData("delete after a read", 2, null, null)]
     public async Task A_change_that_undoes_no_later_write_succeeds(
@@ -101,6 +106,51 @@ public sealed class TriggerValueTests
             var stored = await host.Store("shop").GetAsync(Key);
             Assert.Equal((state, isLabelled), (stored?.State, stored?.IsLabelled));
         }
+    }
+
+    [Theory]
+    [InlineData("delete", 2)]
+    [InlineData("delete the key", 2)]
+    [InlineData("delete after a read", null)]
+    public async Task A_trigger_for_each_write_leaves_an_unread_entity_for_its_own_event(
+        string how,
+        int? state
+    )
+    {
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.AddFunction(
+                "shop/label",
+                (TrackedParcel parcel, FunctionContext context, IKvStore store) =>
+                    parcel.State == 1
+                        ? LabelAsync(how, parcel, context, store)
+                        : Task.CompletedTask,
+                f => f.OnSet("parcel_{}").Writes<TrackedParcel>()
+            )
+        );
+
+        await WriteBacklogAsync(host, [1, 2]);
+
+        Assert.Equal(state, (await host.Store("shop").GetAsync(Key))?.State);
+    }
+
+    [Fact]
+    [ExpectsLog(Faults.Functions)]
+    public async Task The_value_of_an_entity_parameter_is_hidden_from_earlier_releases_and_is_erased()
+    {
+        await using var host = await StartAsync("save", isAtomic: true);
+        await Assert.ThrowsAsync<FailedEventsException>(() => WriteBacklogAsync(host, [1, 2]));
+        var before = Assert.Single(
+            (await host.DeadLetters.ListAsync(new() { App = "shop" })).Letters
+        );
+
+        await host.Store("shop").EraseAsync(Key).EnsureCommittedAsync();
+
+        var after = Assert.Single(
+            (await host.DeadLetters.ListAsync(new() { App = "shop" })).Letters
+        );
+        Assert.False(before.Record.Flags.HasFlag(EventFlags.HasValue));
+        Assert.False(before.Record.Payload.IsEmpty);
+        Assert.True(after.Record.Payload.IsEmpty);
     }
 
     private static Task<WaverlessTestHost> StartAsync(string how, bool isAtomic) =>
@@ -171,6 +221,16 @@ public sealed class TriggerValueTests
                 break;
             case "save the current entity":
                 await context.SaveAsync((await context.GetAsync(Key))! with { IsLabelled = true });
+                break;
+            case "save a new state after a read" or "save a new state after an update":
+                await context.SaveAsync(parcel with { State = 7 });
+                break;
+            case "try a new state twice":
+                Assert.False((await context.TrySaveAsync(parcel with { State = 7 })).IsCommitted);
+                Assert.False((await context.TrySaveAsync(parcel with { State = 7 })).IsCommitted);
+                break;
+            case "delete the key":
+                await context.DeleteAsync(Key.Key);
                 break;
             case "delete" or "delete after a read":
                 await context.DeleteAsync(Key);

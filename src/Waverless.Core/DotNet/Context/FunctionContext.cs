@@ -265,6 +265,7 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
         await _gate.WaitAsync(Address);
         try
         {
+            RecordRead(key);
             return await Host.GetAsync(key, into, _resources.WaitToken);
         }
         finally
@@ -287,6 +288,11 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
         await _gate.WaitAsync(Address);
         try
         {
+            if (TriggerValue is { } trigger && keys.Contains(trigger.Key))
+            {
+                RecordRead(trigger.Key);
+            }
+
             return await Host.GetManyAsync(keys, _resources.WaitToken);
         }
         finally
@@ -517,6 +523,15 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
         if (_gate.IsClosed && !_resources.IsDisposing)
         {
             _resources.Environment.Overdue.Remove(Call);
+        }
+    }
+
+    private void RecordRead(KvKey key)
+    {
+        // A change of an entity holds the lock, and its reads are not those of the function's code.
+        if (TriggerValue is { } trigger && trigger.Key == key && _gate.SequenceLock.Active == 0)
+        {
+            trigger.IsRead = true;
         }
     }
 }

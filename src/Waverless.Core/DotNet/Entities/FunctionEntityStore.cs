@@ -73,10 +73,33 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
 
     public ValueTask<KvEntry?> GetAsync(KvKey key) => context.GetAsync(key);
 
-    public ValueTask<bool> HasUnseenValueAsync(KvKey key) =>
-        context.TriggerValue is { IsCaptured: true } value
-            ? value.HasUnseenValueAsync(context, key)
-            : new(false);
+    public async ValueTask<bool> HasUnseenValueAsync(KvKey key)
+    {
+        if (
+            context.TriggerValue is not { IsCaptured: true } value
+            || value.Key != key
+            || value.DeletesNewer
+            || context.Host is not InvocationHost { Run: var run }
+        )
+        {
+            return false;
+        }
+
+        var seen = run.OwnKey;
+        if (
+            await context.GetAsync(key) is not { } stored
+            || stored.Number == seen.Number
+            || OwnRevision.Stored(stored.Number) == 0
+            || value.IsKnown(isFound: true, stored.Value.Span)
+        )
+        {
+            return false;
+        }
+
+        // The function's code has still not read this revision.
+        run.OwnKey = seen;
+        return true;
+    }
 
     public ValueTask<AppLayouts> GetLayoutsAsync()
     {

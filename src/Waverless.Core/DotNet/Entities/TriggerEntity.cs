@@ -106,7 +106,7 @@ internal sealed record TriggerEntity(
 
     private static TriggerValue ValueOf(FunctionContext context, object entity)
     {
-        var captured = context.Events is [var only] ? only.Value : null;
+        var captured = context.Events is [var only] ? only.Captured : null;
         return new(
             entity,
             context.GetKey(),
@@ -114,6 +114,7 @@ internal sealed record TriggerEntity(
         )
         {
             IsCaptured = captured is not null,
+            Function = context.Trigger == TriggerKind.KeySet ? context.Call.Function : null,
         };
     }
 
@@ -124,7 +125,7 @@ internal sealed record TriggerEntity(
             ? new KvKey(rest.ToArray())
             : key;
         var isLeftover = await Check(new FunctionEntityStore(context), key);
-        if (context.Events is [{ Value: { } carried }])
+        if (context.Events is [{ Captured: { } carried }])
         {
             return Decode(new KvEntry(own, carried, 0), isLeftover);
         }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Waverless.Apps;
 using Waverless.Entities.Storing;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -18,6 +19,19 @@ internal sealed class TriggerValue(object entity, KvKey key, ReadOnlyMemory<byte
 
     /// <summary>Whether the entity is that of the event. If false, the run has read it.</summary>
     public bool IsCaptured { get; init; }
+
+    /// <summary>The function, if the event is a write. Null after a deletion.</summary>
+    public FunctionManifest? Function { get; init; }
+
+    /// <summary>Whether the function's own code has read or updated the current entity.</summary>
+    public bool IsRead { get; set; }
+
+    public KvKey Key => key;
+
+    /// <summary>
+    /// Whether a deletion also removes a newer value, because the function gets no event for an update.
+    /// </summary>
+    public bool DeletesNewer => Function?.Triggers.Any(IsOfUpdates) == false;
 
     /// <summary>Commits a batch, unless it would undo a later change of the entity.</summary>
     /// <exception cref="KvWriteException">A plain write was refused. Entities get a result.</exception>
@@ -43,7 +57,12 @@ internal sealed class TriggerValue(object entity, KvKey key, ReadOnlyMemory<byte
         if (
             !isKnown
             && !batch.IsUpdate
-            && !StaleWrites.KeepsChanges(_known.GetValueOrDefault(), into.WrittenMemory, value)
+            && !StaleWrites.KeepsChanges(
+                _known.GetValueOrDefault(),
+                into.WrittenMemory,
+                value,
+                IsRead
+            )
         )
         {
             var refusal = Refusal(read.Found);
@@ -51,6 +70,7 @@ internal sealed class TriggerValue(object entity, KvKey key, ReadOnlyMemory<byte
         }
 
         var result = await host.CommitAsync(batch, ct);
+        IsRead |= batch.IsUpdate && result.IsCommitted;
         if (isKnown && result.IsCommitted)
         {
             _known = value;
@@ -59,29 +79,9 @@ internal sealed class TriggerValue(object entity, KvKey key, ReadOnlyMemory<byte
         return result;
     }
 
-    /// <summary>Returns whether a key is the entity's, and has a newer value than the run has read.</summary>
-    public async ValueTask<bool> HasUnseenValueAsync(FunctionContext context, KvKey deleted)
-    {
-        if (deleted != key || context.Host is not InvocationHost { Run: var run })
-        {
-            return false;
-        }
-
-        var seen = run.OwnKey;
-        if (
-            await context.GetAsync(key) is not { } stored
-            || stored.Number == seen.Number
-            || OwnRevision.Stored(stored.Number) == 0
-            || IsKnown(isFound: true, stored.Value.Span)
-        )
-        {
-            return false;
-        }
-
-        // The function's code has still not read this revision.
-        run.OwnKey = seen;
-        return true;
-    }
+    /// <summary>Returns whether the stored value came from the event or from the function.</summary>
+    public bool IsKnown(bool isFound, ReadOnlySpan<byte> stored) =>
+        _known is { } known ? isFound && known.Span.SequenceEqual(stored) : !isFound;
 
     private async ValueTask<CommitResult> DeleteAsync(
         IInvocationHost host,
@@ -89,6 +89,12 @@ internal sealed class TriggerValue(object entity, KvKey key, ReadOnlyMemory<byte
         CancellationToken ct
     )
     {
+        if (!batch.MaintainsIndexes && Function is { ValueAtEvent: false } && DeletesNewer)
+        {
+            // A plain deletion of the triggering key removes only a revision that the run has read.
+            await host.GetAsync(key, new ArrayBufferWriter<byte>(), ct);
+        }
+
         var result = await host.CommitAsync(batch, ct);
         if (result.IsCommitted)
         {
@@ -98,8 +104,11 @@ internal sealed class TriggerValue(object entity, KvKey key, ReadOnlyMemory<byte
         return result;
     }
 
-    private bool IsKnown(bool isFound, ReadOnlySpan<byte> stored) =>
-        _known is { } known ? isFound && known.Span.SequenceEqual(stored) : !isFound;
+    private bool IsOfUpdates(KeyTrigger trigger) =>
+        trigger.Kind == KeyTriggerKind.Set
+        && trigger.Pattern.Matches(
+            QualifiedKey.TrySplit(key.Span, out _, out var own) ? own : key.Span
+        );
 
     /// <summary>Finds the last change of the key. The value of a deletion is null.</summary>
     private bool TryFindWrite(Commit commit, out byte[]? value)

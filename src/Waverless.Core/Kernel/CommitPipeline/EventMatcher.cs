@@ -151,7 +151,7 @@ internal readonly ref struct EventMatcher(
         if (CarriesValue(target, operation))
         {
             payload = commit.Buffer.MemoryOf(operation.Value);
-            flags = EventFlags.HasValue;
+            flags = target.ValueAtEvent ? EventFlags.HasValue : EventRecord.EntityFlag;
         }
         else if (target.ValueAtEvent)
         {

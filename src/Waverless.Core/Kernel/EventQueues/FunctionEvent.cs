@@ -57,10 +57,7 @@ public sealed class FunctionEvent
     /// no blob. Otherwise the property is null, and the function must read the key.
     /// </remarks>
     public ReadOnlyMemory<byte>? Value =>
-        (Record.Flags & EventFlags.HasValue) != 0
-        && !(_hidesBlob && BlobDescriptor.Decode(Record.Payload.Span) is not null)
-            ? Record.Payload
-            : default(ReadOnlyMemory<byte>?);
+        (Record.Flags & EventFlags.HasValue) != 0 ? Captured : null;
 
     /// <summary>Payload of a message or timer. Empty for key events.</summary>
     public ReadOnlyMemory<byte> Payload => Record.Kind.IsKeyChange() ? default : Record.Body;
@@ -95,6 +92,13 @@ public sealed class FunctionEvent
     }
 
     internal EventRecord Record { get; }
+
+    /// <summary>The <see cref="Value"/>, or the value that was stored for an entity parameter.</summary>
+    internal ReadOnlyMemory<byte>? Captured =>
+        Record.ValueFlags != EventFlags.None
+        && !(_hidesBlob && BlobDescriptor.Decode(Record.Payload.Span) is not null)
+            ? Record.Payload
+            : default(ReadOnlyMemory<byte>?);
 
     internal EventBatch? Batch => _batch;
 

@@ -25,7 +25,7 @@ internal static class LongKeyParts
     )
     {
         // The key can also be that of a large blob, which is no entity.
-        var value = context.Events is [{ Value: { } carried }]
+        var value = context.Events is [{ Captured: { } carried }]
             ? carried
             : await ReadAsync(context, key);
         var (parts, call) = (Find(key.ToString(), value.Span), context.Call);

@@ -13,10 +13,15 @@ internal static class StaleWrites
     /// <param name="earlier">The entity that the writer has received.</param>
     /// <param name="stored">The entity that would be replaced.</param>
     /// <param name="written">The new entity.</param>
+    /// <param name="isRead">
+    /// Whether the writer has also read the stored entity. It can then give a changed member any value but
+    /// the earlier one.
+    /// </param>
     public static bool KeepsChanges(
         ReadOnlyMemory<byte> earlier,
         ReadOnlyMemory<byte> stored,
-        ReadOnlyMemory<byte> written
+        ReadOnlyMemory<byte> written,
+        bool isRead
     )
     {
         if (
@@ -30,7 +35,11 @@ internal static class StaleWrites
 
         return before
             .Keys.Union(current.Keys)
-            .All(name => AreEqual(before, current, name) || AreEqual(current, after, name));
+            .All(name =>
+                AreEqual(before, current, name)
+                || AreEqual(current, after, name)
+                || (isRead && !AreEqual(before, after, name))
+            );
     }
 
     private static bool AreEqual(

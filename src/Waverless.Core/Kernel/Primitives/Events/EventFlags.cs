@@ -34,7 +34,7 @@ public enum EventFlags : byte
 
     /// <summary>
     /// The media type of the HTTP request is JSON, or the message was sent as a JSON string, or as a .NET
-    /// value whose members the function did not have.
+    /// value whose members the function did not have. A key event with this flag contains its entity.
     /// </summary>
     JsonRequest = 16,
 

@@ -13,6 +13,13 @@ public sealed record EventRecord
     /// <summary>Maximum size in bytes of a key's value that is stored in an event.</summary>
     internal const int ValueBytesMax = 16 * 1024;
 
+    /// <summary>Marks the payload of a write's event as the value for an entity parameter.</summary>
+    /// <remarks>
+    /// Release 1.4.0 keeps this flag of a key event, but ignores it and reads the current entity. With
+    /// <see cref="EventFlags.HasValue"/>, its functions could save the old value over a newer one.
+    /// </remarks>
+    internal const EventFlags EntityFlag = EventFlags.JsonRequest;
+
     private readonly Rare _rare = Rare.None;
 
     /// <summary>Kind of the event.</summary>
@@ -86,7 +93,7 @@ public sealed record EventRecord
         TenantKeys.Local(Key, Context.Baggage.Tenant ?? PartitionKey);
 
     /// <summary>
-    /// The payload of a message, or the value of a key event with <c>value: at_event</c>.
+    /// The payload of a message, or the captured value of a key event.
     /// </summary>
     public ReadOnlyMemory<byte> Payload { get; init; }
 
@@ -134,6 +141,10 @@ public sealed record EventRecord
 
     /// <summary>Flags that the platform sets on the event.</summary>
     public EventFlags Flags { get; init; }
+
+    /// <summary>The flags that mark the payload as the value of a key. None without such a value.</summary>
+    internal EventFlags ValueFlags =>
+        Flags & (EventFlags.HasValue | (Kind == EventKind.KeySet ? EntityFlag : EventFlags.None));
 
     /// <summary>
     /// Errors of the failed attempts, oldest first. If there are more than 8, only the first error and

@@ -60,7 +60,7 @@ internal sealed record Erasure(ErasureStep Step, KvKey Key = default, ulong Unti
         record with
         {
             Payload = HasValue(record) ? default : record.Payload,
-            Flags = record.Flags & ~EventFlags.HasValue,
+            Flags = record.Flags & ~record.ValueFlags,
             LastError = Notice,
             Errors = [.. record.Errors.Select(error => error with { Text = Notice })],
             StackTrace = SensitiveNote.Of(record.StackTrace),
@@ -102,7 +102,7 @@ internal sealed record Erasure(ErasureStep Step, KvKey Key = default, ulong Unti
             )
         );
 
-    private static bool HasValue(EventRecord record) => record.Flags.HasFlag(EventFlags.HasValue);
+    private static bool HasValue(EventRecord record) => record.ValueFlags != EventFlags.None;
 
     private static Erasure? Read(CommitReader reader) =>
         reader.TryRead(out var first) && first.Number >= FirstStep
