@@ -258,6 +258,10 @@ public sealed class WorkflowAnalyzerTests
         "var b = flow.Services.GetRequiredService<Bag>(); "
             + "await flow.Step(id, async () => b.Size = 1); await flow.Step(id, async () => b.Size);"
     )]
+    [InlineData(
+        "WVL028",
+        "var t = default(string); await flow.Step(id, async () => t ??= id); await flow.Call(t ??= id);"
+    )]
     [InlineData("WVL029", "_ = Flows.Notify(flow, id); await flow.WaitForEvent(id);")]
     public async Task Code_that_can_be_correct_gets_only_a_warning(string rule, string statements)
     {

@@ -39,11 +39,14 @@ internal sealed class StepChanges(IOperation target, ISymbol variable, WorkflowC
             .Where(use => RunsAfter(step, use))
             .ToList();
         return !later.Exists(use =>
-                use.IsAssigned() || (member is not null && use.Parent!.IsAssigned())
+                IsRenewed(use) || (member is not null && IsRenewed(use.Parent!))
             )
             && !IsAssignedTheResult(start)
             && later.Exists(use => ValueReach.Of(use) == Reach.Used);
     }
+
+    private static bool IsRenewed(IOperation use) =>
+        use.IsAssigned() || (use.Parent is ICoalesceAssignmentOperation lazy && lazy.Target == use);
 
     // The elements of a collection are not distinguished.
     private static ISymbol? MemberOf(IOperation use) =>
