@@ -1,5 +1,7 @@
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.RegularExpressions;
 using CsCheck;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Entities;
@@ -23,6 +25,13 @@ public sealed class PrivateFieldTests : IAsyncLifetime
         (null, one => one.Tags = ["a", "b"]),
         (null, one => one.GetHashCode()),
         (null, one => one.Raise()),
+        ("_labels", one => one.Label("a")),
+        ("_owner", one => one.Claim("ann")),
+        ("_filter", one => one.Filter("a+")),
+        ("_holder", one => one.Hold(isFree: false)),
+        (null, one => one.Matches("a")),
+        (null, one => one.Link()),
+        (null, one => one.Settings = """{"a":[1]}"""),
     ];
 
     private WaverlessTestHost _host = null!;
@@ -107,6 +116,29 @@ public sealed class PrivateFieldTests : IAsyncLifetime
         );
     }
 
+    [Fact]
+    public async Task The_option_for_a_base_class_omits_only_its_own_fields()
+    {
+        var option = $"Waverless.SkipReadOnlyMembers.{typeof(Aggregate)}";
+        var quote = new Quote();
+        quote.Raise();
+        var refusal = await Assert.ThrowsAsync<NotSupportedException>(async () =>
+            await Store.SetJsonAsync("quote", quote)
+        );
+        Assert.Contains($"'{option}'", refusal.Message);
+
+        AppContext.SetSwitch(option, true);
+        var invoice = new Invoice();
+        invoice.Raise();
+        await Store.SetJsonAsync("invoice", invoice);
+
+        invoice.Pay();
+        refusal = await Assert.ThrowsAsync<NotSupportedException>(async () =>
+            await Store.SetJsonAsync("invoice", invoice)
+        );
+        Assert.Contains("'_payments'", refusal.Message);
+    }
+
     private Func<Task>[] ChannelsOf(Account account) =>
         [
             () => _host.Invoke("a/take", account),
@@ -127,6 +159,24 @@ public sealed class PrivateFieldTests : IAsyncLifetime
             async () =>
                 await _host.Services.GetRequiredService<IWorkflows>().StartAsync("a/flow", account),
         ];
+
+    private abstract class Aggregate
+    {
+        private readonly List<string> _pending = [];
+
+        public int Id { get; set; }
+
+        public void Raise() => _pending.Add("changed");
+    }
+
+    private sealed class Quote : Aggregate;
+
+    private sealed class Invoice : Aggregate
+    {
+        private int _payments;
+
+        public int Pay() => ++_payments;
+    }
 
     private sealed class Branch
     {
@@ -157,6 +207,13 @@ internal sealed partial class Account
     private decimal _cents;
     private int _attemptsLeft = 3;
     private int? _hash;
+    private List<string>? _labels;
+    private string? _owner;
+    private string? _holder;
+    private Regex? _filter;
+    private Regex? _pattern;
+    private Uri? _address;
+    private JsonElement _parsed;
 
     public int Id { get; set; }
 
@@ -167,13 +224,42 @@ internal sealed partial class Account
         {
             field = value;
             _positions = value.ToDictionary(tag => tag, value.IndexOf);
+            _pattern = null;
         }
     } = [];
+
+    public string? Settings
+    {
+        get;
+        set
+        {
+            field = value;
+            _parsed = value is null ? default : JsonElement.Parse(value);
+        }
+    }
 
     [JsonIgnore]
     public IReadOnlyList<string> Events => _raised;
 
     private int Level { get; set; }
+
+    private List<string> Labels => _labels ??= [];
+
+    private Uri Location => _address ??= new($"/accounts/{Id}", UriKind.Relative);
+
+    private string Keeper => _holder ??= "nobody";
+
+    public void Label(string text) => Labels.Add(text);
+
+    public void Claim(string user) => _owner ??= user;
+
+    public void Filter(string pattern) => _filter = new(pattern);
+
+    public void Hold(bool isFree) => _holder = isFree ? null : "ann";
+
+    public bool Matches(string text) => (_pattern ??= new(string.Join('|', Tags))).IsMatch(text);
+
+    public Uri Link() => Location;
 
     public void Deposit(decimal cents) => _cents += cents;
 
@@ -187,7 +273,8 @@ internal sealed partial class Account
 
     public void Raise() => _raised.Add("changed");
 
-    public string Describe() => $"{_attemptsLeft} {_positions.Count} {_gate}";
+    public string Describe() =>
+        $"{_attemptsLeft} {_positions.Count} {_gate} {_filter} {_parsed} {Keeper}";
 
     public override int GetHashCode() => _hash ??= Id;
 

@@ -9,11 +9,11 @@ namespace Waverless.Serialization;
 /// <summary>Decides whether reads restore the members that have no public setter.</summary>
 internal static class ReadOnlyMembers
 {
+    public static string NameOfOption(Type type) => $"Waverless.SkipReadOnlyMembers.{type}";
+
     /// <summary>Returns the runtime option that declares the members of a type, or null.</summary>
     public static bool? OptionFor(Type type) =>
-        AppContext.TryGetSwitch($"Waverless.SkipReadOnlyMembers.{type}", out var skips)
-            ? skips
-            : null;
+        AppContext.TryGetSwitch(NameOfOption(type), out var skips) ? skips : null;
 
     /// <summary>Returns whether the members of a type keep the values of the constructor.</summary>
     public static bool AreSkipped(Type type) => OptionFor(type) == true;

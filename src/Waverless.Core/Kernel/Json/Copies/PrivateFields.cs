@@ -4,6 +4,7 @@ using System.Reflection.Metadata;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.RegularExpressions;
 
 namespace Waverless.Serialization;
 
@@ -36,7 +37,13 @@ internal sealed class PrivateFields
 
         foreach (var field in HiddenState.FieldsOf(type))
         {
-            if (IsOwnedByUser(field) && !field.IsPublic && !IsShown(field) && IsState(field))
+            if (
+                IsOwnedByUser(field)
+                && !field.IsPublic
+                && !IsShown(field)
+                && !ReadOnlyMembers.AreSkipped(field.DeclaringType!)
+                && IsState(field)
+            )
             {
                 _unshown.Add((field, LossOf(type, field)));
             }
@@ -77,11 +84,10 @@ internal sealed class PrivateFields
     public static bool IsOmitted(FieldInfo field) =>
         IsIgnored(field)
         || field.IsDefined(typeof(NonSerializedAttribute))
-        || Array.Exists(
-            field.DeclaringType!.GetProperties(Own),
-            property =>
+        || PropertiesOf(field)
+            .Any(property =>
                 IsIgnored(property) && CodeOf(property.GetMethod).Exists(one => Names(one, field))
-        );
+            );
 
     /// <summary>Returns the name of a field, or of the property or parameter that it belongs to.</summary>
     public static string NameOf(FieldInfo field) =>
@@ -105,12 +111,17 @@ internal sealed class PrivateFields
     private static Loss LossOf(Type type, FieldInfo field) =>
         new(
             $"This {type.Name} loses '{NameOf(field)}' in JSON, because no public property shows this "
-                + "member. To keep the value, use a property with a public getter. To omit the member, "
-                + "add [JsonIgnore]."
+                + "member. To keep the value, use a property with a public getter. To omit a member "
+                + "such as a cache, add [JsonIgnore]."
+                + (field.DeclaringType == type ? "" : FixForBase(field.DeclaringType!))
         )
         {
             IsPrivate = true,
         };
+
+    private static string FixForBase(Type owner) =>
+        $" If you cannot change {owner.Name}, omit its private fields with the runtime option "
+        + $"'{ReadOnlyMembers.NameOfOption(owner)}'.";
 
     private static bool IsIgnored(MemberInfo member) =>
         member.GetCustomAttribute<JsonIgnoreAttribute>(inherit: false)?.Condition
@@ -130,14 +141,13 @@ internal sealed class PrivateFields
     /// <summary>Returns whether the JSON has the value of a field, so that the other checks apply.</summary>
     private static bool IsShown(FieldInfo field) =>
         field.IsDefined(typeof(JsonIncludeAttribute))
-        || Array.Exists(
-            field.DeclaringType!.GetProperties(Own),
-            property =>
+        || PropertiesOf(field)
+            .Any(property =>
                 (
                     property.GetMethod is { IsPublic: true }
                     || property.IsDefined(typeof(JsonIncludeAttribute))
                 ) && Shows(property, field)
-        );
+            );
 
     private static bool Shows(PropertyInfo property, FieldInfo field) =>
         HiddenState.BackingFieldOf(property) == field
@@ -147,11 +157,24 @@ internal sealed class PrivateFields
             && CodeOf(property.GetMethod).Exists(one => Names(one, field))
         );
 
-    /// <summary>Returns whether a field has a simple value that only reads of its object assign.</summary>
+    /// <summary>Returns the properties that can use a field. A backing field has only one.</summary>
+    private static IEnumerable<PropertyInfo> PropertiesOf(FieldInfo field)
+    {
+        var name = field.Name.EndsWith(">k__BackingField", StringComparison.Ordinal)
+            ? NameOf(field)
+            : null;
+        return field
+            .DeclaringType!.GetProperties(Own)
+            .Where(one => name is null || one.Name == name);
+    }
+
+    /// <summary>Returns whether a field has an immutable value that only reads assign.</summary>
+    /// <remarks>A list that a getter creates is no cache, because other code can fill it.</remarks>
     private static bool IsCache(FieldInfo field)
     {
-        var owner = field.DeclaringType!;
-        if (!field.IsPrivate || !(field.FieldType.IsValueType || field.FieldType == typeof(string)))
+        var (owner, type) = (field.DeclaringType!, field.FieldType);
+        var isRegex = type == typeof(Regex);
+        if (!field.IsPrivate || !(type.IsValueType || isRegex || ConstantFields.IsImmutable(type)))
         {
             return false;
         }
@@ -164,13 +187,40 @@ internal sealed class PrivateFields
                     .GetNestedTypes(Own)
                     .SelectMany(nested => nested.GetMethods(Own | BindingFlags.Static))
             )
-            .Where(method =>
-                CodeOf(method).Exists(one => one.Code == ILOpCode.Stfld && Names(one, field))
-            )
-            .Where(method => !IsCopyConstructor(method))
+            .Where(method => Fills(method, field) && !IsCopyConstructor(method))
             .ToList();
-        return writers.Count > 0 && writers.TrueForAll(IsRead);
+        return writers.Count > 0
+            && writers.TrueForAll(method =>
+                IsRead(method) || (isRegex && LoadsFirst(method, field))
+            );
     }
+
+    /// <summary>Returns whether a method assigns another value than null to a field.</summary>
+    private static bool Fills(MethodBase method, FieldInfo field)
+    {
+        var code = CodeOf(method);
+        var offset = 0;
+        for (var at = 0; at < code.Count; offset += code[at++].Size)
+        {
+            // A branch to the store brings another value than that of the previous instruction.
+            if (
+                code[at].Code == ILOpCode.Stfld
+                && Names(code[at], field)
+                && (
+                    code[at - 1].Code != ILOpCode.Ldnull || code.Exists(one => one.Target == offset)
+                )
+            )
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns whether a method reads a field before it assigns it, as <c>??=</c> does.</summary>
+    private static bool LoadsFirst(MethodBase method, FieldInfo field) =>
+        CodeOf(method).Find(one => Names(one, field))?.Code == ILOpCode.Ldfld;
 
     private static bool IsCopyConstructor(MethodBase method) =>
         method.IsConstructor && method.IsDefined(typeof(CompilerGeneratedAttribute));

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 
 namespace Waverless.Serialization;
 
@@ -77,6 +78,15 @@ internal sealed class StateComparer
         if (type != right.GetType())
         {
             return false;
+        }
+
+        if (left is JsonElement json && right is JsonElement parsed)
+        {
+            return json.ValueKind == parsed.ValueKind
+                && (
+                    json.ValueKind == JsonValueKind.Undefined
+                    || JsonElement.DeepEquals(json, parsed)
+                );
         }
 
         // A generic type, such as a tuple, can contain objects without an equality of their own.
