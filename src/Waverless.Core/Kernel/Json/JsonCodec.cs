@@ -97,7 +97,7 @@ internal sealed class JsonCodec
                 _nested = isStored ? NestedDefaults.Of(Contract) : null;
                 _dialects = JsonDialect.Of(Contract);
                 _rebuildsState = HasAddedMembers && all.HasFlag(ContractTraits.RebuildsState);
-                _partial = isChanged ? whole.Partial : null;
+                _partial = isChanged ? PartialContracts.Of(whole) : null;
                 return;
             }
         }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -11,10 +12,15 @@ internal sealed class PartialContracts(WholeContract whole) : IJsonTypeInfoResol
 {
     private const int DepthMax = 64;
 
+    private static readonly ConditionalWeakTable<WholeContract, PartialContracts> Known = [];
+
     /// <summary>Options for writing inside a <see cref="WriteScope"/>.</summary>
     public JsonSerializerOptions Writing => field ??= With(SkipUnwritable);
 
     public JsonSerializerOptions Reading => field ??= With(SkipUnreadable);
+
+    public static PartialContracts Of(WholeContract whole) =>
+        Known.GetValue(whole, static one => new(one));
 
     public JsonTypeInfo? GetTypeInfo(Type type, JsonSerializerOptions options) =>
         type == typeof(JsonElement)

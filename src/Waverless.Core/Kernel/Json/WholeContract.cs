@@ -53,8 +53,6 @@ internal sealed class WholeContract
 
     public JsonSerializerOptions Options { get; }
 
-    public PartialContracts Partial => field ??= new(this);
-
     /// <summary>Describes the loss if a subtype is read as its base. Null if nothing is lost.</summary>
     public static Loss? LossOfSubtype(Type actual, Type declared) =>
         actual == declared || HiddenState.IsProxy(actual, declared)

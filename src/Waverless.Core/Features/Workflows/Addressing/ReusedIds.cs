@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using Waverless.Invocations;
 using Waverless.Serialization;
 
 namespace Waverless.Workflows;
@@ -37,22 +36,4 @@ internal static class ReusedIds
             ? $"The workflow '{run.Id}' of '{run.Function}' was already started with another input. Use "
                 + "another id for other work, or TryStartAsync if the first start is to win."
             : null;
-
-    /// <summary>Makes a queued start a dead letter if another input has taken its id.</summary>
-    public static async ValueTask DemandInputAsync(TurnContext turn, Workflow? status)
-    {
-        // A delayed start can belong to a run that has since been replaced.
-        if (
-            status is null
-            || turn.Input is not { Kind: WorkflowInputKind.Start, Step: 0, Name: "", Type: null }
-            || Find(status, turn.Event.Payload) is not { } error
-        )
-        {
-            return;
-        }
-
-        await TurnRouter.ClearMarkersAsync(turn);
-        await turn.CommitBatchAsync(step: null);
-        throw new InvocationRefusedException(InvocationStatus.PermissionDenied, error);
-    }
 }

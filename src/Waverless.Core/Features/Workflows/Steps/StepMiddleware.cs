@@ -8,17 +8,18 @@ namespace Waverless.Workflows;
 /// <summary>The middleware around one attempt of a step.</summary>
 internal sealed class StepMiddleware(
     MiddlewarePipeline pipeline,
-    TurnContext turn,
+    FunctionContext owner,
+    string workflowId,
     OpenStep step,
     StepScope scope,
     CancellationToken ct
-) : MiddlewareRun(pipeline, turn.Call)
+) : MiddlewareRun(pipeline, owner.Call)
 {
     public override IServiceProvider Services => scope.Services;
 
     public override CancellationToken CancellationToken => ct;
 
-    protected override FunctionContext Owner => turn.Function;
+    protected override FunctionContext Owner => owner;
 
     /// <summary>Returns the status of an attempt whose code or commit has thrown.</summary>
     public InvocationStatus StatusOf(Exception? failure) =>
@@ -39,7 +40,7 @@ internal sealed class StepMiddleware(
             new(this)
             {
                 StepName = step.Item.Name,
-                WorkflowId = turn.LocalId,
+                WorkflowId = workflowId,
                 Attempt = step.FailedAttempts + 1,
                 IsAtomic = true,
             }

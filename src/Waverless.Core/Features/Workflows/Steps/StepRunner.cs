@@ -77,7 +77,14 @@ internal sealed class StepRunner(
             };
             if (turn.Host.Middleware is { } pipeline)
             {
-                attempt.Middleware = new(pipeline, turn, step, scope, attempt.Token);
+                attempt.Middleware = new(
+                    pipeline,
+                    turn.Function,
+                    turn.LocalId,
+                    step,
+                    scope,
+                    attempt.Token
+                );
             }
 
             var usesSql = definition.UsesSql(step.Item.Name);

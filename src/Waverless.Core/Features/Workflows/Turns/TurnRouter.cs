@@ -70,6 +70,24 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         throw new InvocationRefusedException(InvocationStatus.PermissionDenied, conflict);
     }
 
+    /// <summary>Makes a queued start a dead letter if another input has taken its id.</summary>
+    public static async ValueTask DemandInputAsync(TurnContext turn, Workflow? status)
+    {
+        // A delayed start can belong to a run that has since been replaced.
+        if (
+            status is null
+            || turn.Input is not { Kind: WorkflowInputKind.Start, Step: 0, Name: "", Type: null }
+            || ReusedIds.Find(status, turn.Event.Payload) is not { } error
+        )
+        {
+            return;
+        }
+
+        await ClearMarkersAsync(turn);
+        await turn.CommitBatchAsync(step: null);
+        throw new InvocationRefusedException(InvocationStatus.PermissionDenied, error);
+    }
+
     /// <summary>Deletes the markers of this message and of earlier starts with the next commit.</summary>
     public static async ValueTask ClearMarkersAsync(TurnContext turn)
     {
@@ -304,7 +322,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         )
         {
             await DemandKeyAsync(turn, status);
-            await ReusedIds.DemandInputAsync(turn, status);
+            await DemandInputAsync(turn, status);
         }
 
         if (

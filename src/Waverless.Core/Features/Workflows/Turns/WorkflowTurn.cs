@@ -85,7 +85,7 @@ internal sealed class WorkflowTurn(
                 turn.Input is { IsStart: true, Restarts: false }
                 && turn.Event.Source is null
                 && stored?.Number == turn.Host.EventRevision;
-            await (hasOwnStatus ? default : ReusedIds.DemandInputAsync(turn, status));
+            await (hasOwnStatus ? default : TurnRouter.DemandInputAsync(turn, status));
             await (hasOwnStatus ? default : TurnRouter.ClearMarkersAsync(turn));
             await EndedStatus.RecordLateStopAsync(turn, status, stored);
             if (
