@@ -4,7 +4,6 @@ using System.Reflection.Metadata;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using System.Text.RegularExpressions;
 
 namespace Waverless.Serialization;
 
@@ -173,7 +172,7 @@ internal sealed class PrivateFields
     private static bool IsCache(FieldInfo field)
     {
         var (owner, type) = (field.DeclaringType!, field.FieldType);
-        var isRegex = type == typeof(Regex);
+        var isRegex = type is { Namespace: "System.Text.RegularExpressions", Name: "Regex" };
         if (!field.IsPrivate || !(type.IsValueType || isRegex || ConstantFields.IsImmutable(type)))
         {
             return false;
