@@ -28,7 +28,7 @@ internal static class PartitionCodec
             Rejection = (uint)result.Rejection,
             Reason = result.Reason ?? "",
         };
-        if (result.Reason is not null)
+        if (result.Reason is not null || result.Code == FailureCode.Undelivered)
         {
             reply.Code = (uint)result.Code;
         }

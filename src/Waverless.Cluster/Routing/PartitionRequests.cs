@@ -6,7 +6,6 @@ using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
-using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Messaging;
@@ -330,7 +329,10 @@ internal sealed class PartitionRequests(
             async partition =>
                 await commits.Queues.Order.IsDeliveredAsync(partition, request.Revision)
                     ? new CommitReply()
-                    : throw SendOrder.Undelivered(partition)
+                    : throw new StorageException(
+                        StorageError.Unavailable,
+                        $"An ordered message of partition {partition} has not reached its partition."
+                    )
         );
 
     private Refusal? VersionRefusal(CommitRequest request)

@@ -58,6 +58,7 @@ internal sealed class NodeEvents
                 parts.Delays,
                 node.Connection,
                 engine,
+                metrics,
                 logger,
                 node.Stopping
             ),

@@ -48,13 +48,6 @@ internal readonly record struct CommitOrigin(
     /// </summary>
     public bool IsRoot => Function is null && !OnlyMerges && !UsesReserve;
 
-    /// <summary>
-    /// Whether code continues after the commit, and can then send from another partition. Not so for the
-    /// transaction of an event and for a workflow, whose next commit is in the same partition.
-    /// </summary>
-    public bool HasCaller =>
-        Call?.Event is null || !(IsTransaction || Function?.Manifest.IsWorkflow == true);
-
     /// <summary>Whether only the hard limit of the backlog applies to the messages of host code.</summary>
     public bool UsesReserve { get; init; }
 

@@ -214,6 +214,11 @@ internal sealed class CommitPipeline(
             return this.CommitAfterDrainAsync(gate, built, origin, ct);
         }
 
+        if (commit.EventCount > 0 && Queues.Order.LateKeys.FindAhead(partition, commit) is { } late)
+        {
+            return CommitAfterAsync(late, built, origin, ct);
+        }
+
         if (origin.OnlyMerges)
         {
             return this.ApplyIfMergedAsync(built, origin, ct);
@@ -279,7 +284,7 @@ internal sealed class CommitPipeline(
             : engine.CommitAsync(partition, commit, ct);
         var settling = AddFollowUps(committing, finished, touched, origin.Cascade, delayed);
         var result = commit.HasTransfers
-            ? Queues.Order.AfterDeliveryAsync(partition, settling, origin.HasCaller)
+            ? Queues.Order.AfterDeliveryAsync(partition, commit, settling)
             : settling;
         var mayMerge =
             delayed > 0 && built.Merger is not null && origin.IsRoot && commit.Transaction is null;
@@ -312,8 +317,6 @@ internal sealed class CommitPipeline(
             return new ValueTask<CommitResult>(overloaded);
         }
 
-        // The commit that ends the run of an event completes that event.
-        var hasCaller = commit.CompletionCount == 0;
         commit.Restamp(NowMs);
         if (SetMatcher.AddMissing(Catalog, partition.App, commit, limits) is { } invalid)
         {
@@ -337,9 +340,29 @@ internal sealed class CommitPipeline(
         var result = forwarded.AssignedBlob is { } named
             ? EndLeaseAsync(settling, named)
             : settling;
-        return commit.HasTransfers
-            ? Queues.Order.AfterDeliveryAsync(partition, result, hasCaller)
-            : result;
+        return commit.HasTransfers ? Queues.Order.AfterForwardedAsync(partition, result) : result;
+    }
+
+    /// <summary>Commits when the late messages that the commit would overtake have arrived.</summary>
+    private async ValueTask<CommitResult> CommitAfterAsync(
+        LateRoute late,
+        BuiltCommit built,
+        CommitOrigin origin,
+        CancellationToken ct
+    )
+    {
+        built.Commit.ResetTo(built.BeforeEvents);
+        return await Queues.Order.WaitForRouteAsync(
+            late,
+            isEvent: origin.Call?.Event is not null,
+            ct
+        )
+            ? await CommitCoreAsync(built.App, built.Home, built.Commit, origin, ct)
+            : CommitResult.Rejected(
+                CommitRejection.Unavailable,
+                $"An earlier message with the same ordering key has not reached partition {late.Target}. "
+                    + "Nothing was written; try again when that partition is available."
+            );
     }
 
     /// <summary>Applies a commit on another node, with the events of the version that both run.</summary>

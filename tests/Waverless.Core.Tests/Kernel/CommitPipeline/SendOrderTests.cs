@@ -30,15 +30,11 @@ public sealed class SendOrderTests
             node.Engine.Fault = (p, _) => p.App == "a" ? Full : null;
             for (var n = 0; n < 300; n++)
             {
-                Assert.Equal(
-                    CommitStatus.Unknown,
-                    (await store.CommitAsync(Indirect("a", n))).Status
-                );
+                Assert.True((await store.CommitAsync(Indirect("a", n))).IsCommitted);
                 await store.CommitAsync(n % 2 == 0 ? Indirect("b", n) : Direct("b", n));
             }
 
-            var timeout = SendOrder.DeliveryTimeout + SendOrder.LateTimeout;
-            Assert.InRange(_sim.Time.GetElapsedTime(since) / timeout, 1, 1.1);
+            Assert.InRange(_sim.Time.GetElapsedTime(since) / SendOrder.DeliveryTimeout, 1, 1.1);
             await AssertReceivedAsync("b", 300);
             await _sim.UntilAsync(() =>
                 node.Node.Health.Failing.Any(work => work.Kind == QueueWork.Outbox)
@@ -59,30 +55,113 @@ public sealed class SendOrderTests
     [InlineData(20)]
     [InlineData(45)]
     [ExpectsLog(LogId.BookkeepingRefused, LogId.DeliveryLate)]
-    public void A_send_succeeds_only_when_a_slow_partition_has_stored_its_message(int seconds) =>
+    public void A_late_send_succeeds_and_the_next_send_of_its_key_waits_or_stores_nothing(
+        int seconds
+    ) =>
         _sim.Run(async () =>
         {
             var node = await _sim.BootAsync();
+            var store = node.Store("from");
             RefuseDeliveries(node, TimeSpan.FromSeconds(seconds));
-            var batch = Indirect("a", 0);
-            batch.IdempotencyKey = "once";
+            Assert.True((await store.CommitAsync(Indirect("a", 0))).IsCommitted);
 
-            var result = await node.Store("from").CommitAsync(batch);
-            Assert.Equal(
-                seconds < 30 ? CommitStatus.Committed : CommitStatus.Unknown,
-                result.Status
-            );
-            while (!result.IsCommitted)
+            var result = await store.CommitAsync(Direct("a", 1));
+            if (seconds > 30)
             {
-                await _sim.DelayAsync(1_000);
-                await Record.ExceptionAsync(async () =>
-                    result = await node.Store("from").CommitAsync(batch)
-                );
+                Assert.Equal(CommitRejection.Unavailable, result.Rejection);
+                result = await store.CommitAsync(Direct("a", 1));
             }
 
-            await node.Store("from").CommitAsync(Direct("a", 1));
+            Assert.True(result.IsCommitted);
             await AssertReceivedAsync("a", 2);
         });
+
+    [Fact]
+    [ExpectsLog(LogId.BookkeepingRefused, LogId.DeliveryLate)]
+    public void Late_messages_repeat_no_run_and_hold_back_no_other_key() =>
+        _sim.Run(async () =>
+        {
+            var node = await _sim.BootAsync();
+            var store = node.Store("from");
+            RefuseDeliveries(node, TimeSpan.FromMinutes(2));
+            Assert.True((await node.CallAsync("from/send", "1")).IsCompleted);
+            await store.EnqueueTextAsync("write", "2");
+            await _sim.DelayAsync(60_000);
+
+            await store.EnqueueTextAsync(
+                "a/take",
+                "0",
+                new MessageOptions { OrderingKey = "other" }
+            );
+
+            await AssertReceivedAsync("a", 3);
+            await _sim.DelayAsync(60_000);
+            Assert.Equal([0, 1, 2], _received["a"]);
+        });
+
+    [Fact]
+    public void A_route_with_many_late_keys_holds_back_all_keys()
+    {
+        var keys = new LateKeys(() => { });
+        var route = new LateRoute(new("from", 0), new("a", 0), 1);
+        var record = new EventRecord { Kind = EventKind.Message, OrderingKey = "k"u8.ToArray() };
+        var commit = new Commit();
+        commit.AddEvent(
+            EventCondition.Always,
+            default,
+            null,
+            "take"u8,
+            EventState.Ready,
+            0,
+            0,
+            record
+        );
+        var others = Enumerable.Range(0, 10_001).Where(key => key != LateKeys.HashOf(record));
+        foreach (var key in others.Take(10_000))
+        {
+            Assert.Null(keys.FindAhead(route.Target, commit));
+            keys.Add(route, key);
+        }
+
+        Assert.Equal(route, keys.FindAhead(route.Target, commit));
+        keys.Remove(route);
+        Assert.Null(keys.FindAhead(route.Target, commit));
+    }
+
+    [Fact]
+    [ExpectsLog(Faults.Peers | Faults.Store)]
+    public void The_node_that_forwards_a_late_send_holds_back_the_next_send_of_its_key()
+    {
+        var sim = new ClusterSim(nodes: 4);
+        AddApps(sim.App);
+        sim.Run(async () =>
+        {
+            await sim.ConvergedAsync();
+            var app = _received.Keys.First(name => sim.OwnerOf(name) != sim.OwnerOf("from"));
+            var owner = sim.OwnerOf(app);
+            var node = sim.Nodes.Values.First(one =>
+                one.Id != owner && one.Id != sim.OwnerOf("from")
+            );
+            sim.Crash(owner, silently: true);
+            await sim.Loop.DelayAsync(30);
+
+            var first = await node.On(async () =>
+                await node.Store("from").CommitAsync(Indirect(app, 0))
+            );
+            var next = await node.On(async () =>
+                await node.Store("from").CommitAsync(Direct(app, 1))
+            );
+
+            Assert.Equal(CommitResult.Committed(first.Revision), first);
+            Assert.Contains("same ordering key", next.Reason, StringComparison.Ordinal);
+            await sim.BootAsync(owner);
+            await sim.UntilAsync(() => _received[app] is [0]);
+            await sim.ConvergedAsync();
+            next = await node.On(async () => await node.Store("from").CommitAsync(Direct(app, 1)));
+            Assert.True(next.IsCommitted);
+            await sim.UntilAsync(() => _received[app] is [0, 1]);
+        });
+    }
 
     [Fact]
     [ExpectsLog(LogId.BookkeepingRefused, LogId.DeliveryLate)]
@@ -214,7 +293,7 @@ public sealed class SendOrderTests
                 var result = await node.On(async () =>
                     await node.Store("from").CommitAsync(Indirect(app, n))
                 );
-                Assert.Equal(CommitStatus.Unknown, result.Status);
+                Assert.True(result.IsCommitted);
             }
 
             Assert.InRange(sim.Loop.Clock.GetElapsedTime(since).TotalSeconds, 0, 0.2);
@@ -300,6 +379,11 @@ public sealed class SendOrderTests
                 "fork",
                 f => f.OnMessage().Sends("a/take").Sends("from/relay").Commit(CommitMode.Atomic),
                 call => call.CommitAsync(Direct("a", 0).Enqueue("relay", "1"u8))
+            )
+            .Function(
+                "write",
+                f => f.OnMessage().Sends("a/take").Commit(CommitMode.Immediate),
+                call => call.CommitAsync(Indirect("a", int.Parse(call.Text)))
             )
             .Function("send", f => f.Post().Sends("a/take").Commit(CommitMode.Atomic), SendAsync);
         foreach (var (app, numbers) in _received)

@@ -92,7 +92,6 @@ internal sealed class EventQueues(
     /// Waits for the ordered messages of the commit that wrote a record, such as the result of a job. In the
     /// partition of another node, the read has already waited.
     /// </summary>
-    /// <exception cref="StorageException">The messages have not arrived.</exception>
     public ValueTask WaitForDeliveryAsync(PartitionId partition, ulong revision) =>
         revision > 0 && parts.IsLocal(partition)
             ? OutboxOf(partition).WaitForDeliveryAsync(revision)

@@ -6,37 +6,48 @@ namespace Waverless.Events;
 /// <summary>Finds out whether the late ordered messages of a commit have arrived. Thread-safe.</summary>
 /// <remarks>
 /// An outage can last long, so a local partition has only its last late commit in memory, and its outbox
-/// decides. A commit of another node is remembered while its events wait on this node.
+/// decides. A commit of another node is remembered until its owner confirms the delivery.
 /// </remarks>
-internal sealed class LateSends(BackgroundTasks tasks, IStorageEngine engine, IOutboxPeers? peers)
+internal sealed class LateSends
 {
     private const int PageMax = 16;
 
     /// <summary>Longest time for which an event keeps its slot while another node is asked.</summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Shortest time between two checks of the entries for which nothing may be waiting.</summary>
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(10);
+
     private static readonly EventQuery Query = new(string.Empty, EventState.Outbox);
 
+    private readonly BackgroundTasks _tasks;
+    private readonly IStorageEngine _engine;
+    private readonly IOutboxPeers? _peers;
     private readonly Lock _lock = new();
-    private readonly Dictionary<PartitionId, LateSource> _sources = [];
+    private readonly Dictionary<PartitionId, ulong> _sources = [];
     private readonly HashSet<(PartitionId Source, ulong Revision)> _remote = [];
     private volatile bool _isEmpty = true;
+    private long _sweptAt;
+    private bool _isSweeping;
+
+    public LateSends(BackgroundTasks tasks, IStorageEngine engine, IOutboxPeers? peers)
+    {
+        _tasks = tasks;
+        _engine = engine;
+        _peers = peers;
+        _sweptAt = tasks.Timestamp;
+        Keys = new(SweepIfDue);
+    }
 
     public bool IsEmpty => _isEmpty;
 
+    public LateKeys Keys { get; }
+
     /// <summary>Adds a commit of a local partition.</summary>
-    /// <param name="source">The partition.</param>
-    /// <param name="revision">The commit.</param>
-    /// <param name="patience">Time for which callers wait, from the partition's first late commit on.</param>
-    public void Add(PartitionId source, ulong revision, TimeSpan patience)
+    public void Add(PartitionId source, ulong revision)
     {
         using var locked = _lock.EnterScope();
-        var late = _sources.GetValueOrDefault(source, new(revision, tasks.Timestamp, patience));
-        _sources[source] = late with
-        {
-            Revision = Math.Max(late.Revision, revision),
-            Patience = patience,
-        };
+        _sources[source] = Math.Max(_sources.GetValueOrDefault(source), revision);
         _isEmpty = false;
     }
 
@@ -57,7 +68,7 @@ internal sealed class LateSends(BackgroundTasks tasks, IStorageEngine engine, IO
         }
 
         using var locked = _lock.EnterScope();
-        if (_sources.TryGetValue(source, out var late) && late.Revision <= revision)
+        if (_sources.TryGetValue(source, out var late) && late <= revision)
         {
             _sources.Remove(source);
             _isEmpty = _sources.Count + _remote.Count == 0;
@@ -72,39 +83,94 @@ internal sealed class LateSends(BackgroundTasks tasks, IStorageEngine engine, IO
             return false;
         }
 
+        SweepIfDue();
         using var locked = _lock.EnterScope();
         return _remote.Contains((source, revision))
-            || (_sources.TryGetValue(source, out var late) && revision <= late.Revision);
+            || (_sources.TryGetValue(source, out var late) && revision <= late);
     }
 
-    /// <summary>Returns the time for which callers still wait. Zero or less if they do not.</summary>
-    public TimeSpan PatienceOf(PartitionId source)
+    /// <summary>Returns whether the messages of a route have arrived, and then forgets their keys.</summary>
+    public async ValueTask<bool> HasArrivedAsync(LateRoute route)
     {
-        using var locked = _lock.EnterScope();
-        return _sources.TryGetValue(source, out var late)
-            ? late.Patience - tasks.Elapsed(late.Since)
-            : default;
+        var hasArrived = await HasArrivedAsync(route.Source, route.Revision);
+        if (hasArrived)
+        {
+            Keys.Remove(route);
+        }
+
+        return hasArrived;
     }
 
     /// <summary>Returns whether a commit is known to have no ordered message in its outbox.</summary>
     public async ValueTask<bool> HasArrivedAsync(PartitionId source, ulong revision)
     {
-        if (peers?.HasOpened(source) != false)
+        if (_peers?.HasOpened(source) != false)
         {
             return await CheckAsync(source, revision, isLocal: true);
         }
 
         // A later answer still removes the commit.
         var asking = CheckAsync(source, revision, isLocal: false);
-        tasks.Start(() => asking);
-        return await asking.EndsWithinAsync(AnswerTimeout, tasks.Delays) && await asking;
+        _tasks.Start(() => asking);
+        return await asking.EndsWithinAsync(AnswerTimeout, _tasks.Delays) && await asking;
+    }
+
+    private void SweepIfDue()
+    {
+        lock (_lock)
+        {
+            if (_isSweeping || _tasks.Elapsed(_sweptAt) < SweepInterval)
+            {
+                return;
+            }
+
+            _isSweeping = true;
+        }
+
+        _tasks.Start(SweepAsync);
+    }
+
+    private async Task SweepAsync()
+    {
+        List<(PartitionId Source, ulong Revision)> remote;
+        lock (_lock)
+        {
+            remote = [.. _remote];
+        }
+
+        try
+        {
+            foreach (var commits in remote.GroupBy(one => one.Source, one => one.Revision))
+            {
+                foreach (var revision in commits.Order())
+                {
+                    if (!await HasArrivedAsync(commits.Key, revision))
+                    {
+                        break;
+                    }
+                }
+            }
+
+            foreach (var route in Keys.ListRoutes())
+            {
+                await HasArrivedAsync(route);
+            }
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _sweptAt = _tasks.Timestamp;
+                _isSweeping = false;
+            }
+        }
     }
 
     private async Task<bool> CheckAsync(PartitionId source, ulong revision, bool isLocal)
     {
         var hasArrived = isLocal
             ? await HasLeftOutboxAsync(source, revision)
-            : await peers!.WaitForDeliveryAsync(source, revision);
+            : await _peers!.WaitForDeliveryAsync(source, revision);
         if (hasArrived)
         {
             using var locked = _lock.EnterScope();
@@ -121,7 +187,7 @@ internal sealed class LateSends(BackgroundTasks tasks, IStorageEngine engine, IO
         {
             var after = new CommitOrder(revision, 0).Before(0);
             while (
-                await engine.ReadEventsAsync(source, Query, after, PageMax, default)
+                await _engine.ReadEventsAsync(source, Query, after, PageMax, default)
                     is [.., var last] page
             )
             {
@@ -149,6 +215,4 @@ internal sealed class LateSends(BackgroundTasks tasks, IStorageEngine engine, IO
 
     private static bool IsOrderedSend(StoredEvent item) =>
         EventRecord.Decode(item.Record.Span) is { Source: null } record && record.IsOrderedMessage;
-
-    private readonly record struct LateSource(ulong Revision, long Since, TimeSpan Patience);
 }

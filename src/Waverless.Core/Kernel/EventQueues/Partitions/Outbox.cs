@@ -68,7 +68,11 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
         field ??= new(parts.Tasks.Delays, RetryDelay) { While = () => !IsStopped };
 
     /// <summary>Stops sending events. Called when another node takes over the partition.</summary>
-    public void Stop() => _isClosed = true;
+    public void Stop()
+    {
+        _isClosed = true;
+        parts.Order.Drained(source, ulong.MaxValue);
+    }
 
     /// <summary>Reports an event of the outbox to <see cref="SendOrder"/>.</summary>
     public void Track(CommitOrder place, PartitionId target, EventRecord record)
@@ -83,7 +87,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             _tracked = place;
             if (record.Source is null && record.IsOrderedMessage)
             {
-                parts.Order.Add(source, place, target);
+                parts.Order.Add(source, place, target, record);
             }
         }
     }
@@ -98,7 +102,6 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     }
 
     /// <summary>Waits for the ordered messages of a commit that may not have been announced yet.</summary>
-    /// <exception cref="StorageException">The messages have not arrived.</exception>
     public async ValueTask WaitForDeliveryAsync(ulong revision)
     {
         try
@@ -117,10 +120,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             // The sending loop reports the failure, and announced commits are still awaited.
         }
 
-        if (!await parts.Order.WaitForCallerAsync(source, revision))
-        {
-            throw SendOrder.Undelivered(source);
-        }
+        await parts.Order.WhenClosed(source, revision);
     }
 
     /// <summary>Starts sending events. Called when new events have been added.</summary>

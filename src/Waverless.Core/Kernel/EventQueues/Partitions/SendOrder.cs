@@ -10,12 +10,14 @@ namespace Waverless.Events;
 /// </summary>
 /// <remarks>
 /// A delivery runs no function and takes no lock, so these waits form no cycle. A commit that is still
-/// undelivered after <see cref="DeliveryTimeout"/> passes to <see cref="LateSends"/>.
+/// undelivered after <see cref="DeliveryTimeout"/> passes to <see cref="LateSends"/>. Its writer then gets
+/// the result, because an error would cause a repetition. <see cref="LateKeys"/> holds back its next send.
 /// </remarks>
 /// <param name="tasks">Runs the checks.</param>
 /// <param name="delays">Clock of the timeout, which also runs in the test host.</param>
 /// <param name="peers">The other nodes. Null without a cluster.</param>
 /// <param name="engine">Contains the outboxes.</param>
+/// <param name="metrics">Counts the messages that can be overtaken.</param>
 /// <param name="logger">Receives the warnings about late targets.</param>
 /// <param name="stopping">Ends all waits.</param>
 internal sealed class SendOrder(
@@ -23,14 +25,15 @@ internal sealed class SendOrder(
     TimeProvider delays,
     IOutboxPeers? peers,
     IStorageEngine engine,
+    EventMetrics metrics,
     ILogger logger,
     CancellationToken stopping
 )
 {
-    /// <summary>Longest time for which an event waits for a target without giving up its slot.</summary>
+    /// <summary>Longest wait for a target. Shorter than the timeout of a forwarded commit.</summary>
     public static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>Time for which callers continue to wait after a target has become late.</summary>
+    /// <summary>Longest wait of a send for a late message with its ordering key.</summary>
     public static readonly TimeSpan LateTimeout = TimeSpan.FromSeconds(27);
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
@@ -49,9 +52,7 @@ internal sealed class SendOrder(
     private ITimer? _timer;
     private long? _warnedAt;
 
-    /// <summary>Returns the error for a reader of a commit whose ordered messages have not arrived.</summary>
-    public static StorageException Undelivered(PartitionId source) =>
-        new(StorageError.Unavailable, Describe(source));
+    public LateKeys LateKeys => _lateSends.Keys;
 
     /// <summary>Returns whether the ordered messages of a commit arrive before they count as late.</summary>
     public async ValueTask<bool> IsDeliveredAsync(PartitionId source, ulong revision)
@@ -61,29 +62,70 @@ internal sealed class SendOrder(
             || await _lateSends.HasArrivedAsync(source, revision);
     }
 
-    /// <summary>Waits for a commit on behalf of code that can send further messages afterwards.</summary>
-    /// <returns>False if the messages have not arrived.</returns>
-    public async ValueTask<bool> WaitForCallerAsync(PartitionId source, ulong revision) =>
-        await IsDeliveredAsync(source, revision)
-        || (
-            _lateSends.PatienceOf(source) is { Ticks: > 0 } patience
-            && await new Poll(delays, CheckInterval) { Timeout = patience }.RepeatAsync(
-                () => IsDeliveredAsync(source, revision),
-                isDelivered => isDelivered || stopping.IsCancellationRequested
-            )
-        );
+    /// <summary>Returns a task that ends when the ordered messages of a commit arrive or are late.</summary>
+    public Task WhenClosed(PartitionId source, ulong revision)
+    {
+        if (!_hasOpen)
+        {
+            return Task.CompletedTask;
+        }
 
-    /// <summary>Returns the result of a commit when its ordered messages have arrived.</summary>
-    /// <param name="source">Partition of the commit.</param>
-    /// <param name="committing">The commit.</param>
-    /// <param name="hasCaller">
-    /// Whether code continues with the result, and therefore gets <see cref="CommitStatus.Unknown"/> if the
-    /// messages do not arrive. The run of an event would be repeated, and ends without them instead.
-    /// </param>
+        lock (_lock)
+        {
+            return _open.GetValueOrDefault((source, revision))?.Task ?? Task.CompletedTask;
+        }
+    }
+
+    /// <summary>Waits for the late messages of a route. Returns false if they have not arrived.</summary>
+    /// <param name="route">The route.</param>
+    /// <param name="isEvent">Whether the sender occupies the slot of an event, and waits briefly.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    public async ValueTask<bool> WaitForRouteAsync(
+        LateRoute route,
+        bool isEvent,
+        CancellationToken ct
+    )
+    {
+        var poll = new Poll(delays, CheckInterval)
+        {
+            Timeout = isEvent ? DeliveryTimeout : LateTimeout,
+        };
+        return await poll.RepeatAsync(
+            () => _lateSends.HasArrivedAsync(route),
+            hasArrived =>
+                hasArrived
+                || stopping.IsCancellationRequested
+                || peers?.IsDown(route.Target) == true,
+            ct
+        );
+    }
+
+    /// <summary>Returns the result of a commit when its ordered messages have arrived or are late.</summary>
     public async ValueTask<CommitResult> AfterDeliveryAsync(
         PartitionId source,
-        ValueTask<CommitResult> committing,
-        bool hasCaller
+        Commit commit,
+        ValueTask<CommitResult> committing
+    )
+    {
+        var result = await committing;
+        if (result.Code == FailureCode.Undelivered)
+        {
+            LateKeys.AddAll(source, result.Revision.Number, commit);
+            return result with { Code = FailureCode.None };
+        }
+
+        if (result.IsCommitted)
+        {
+            await WhenClosed(source, result.Revision.Number);
+        }
+
+        return result;
+    }
+
+    /// <summary>Like <see cref="AfterDeliveryAsync"/>, and reports lateness to the sender's node.</summary>
+    public async ValueTask<CommitResult> AfterForwardedAsync(
+        PartitionId source,
+        ValueTask<CommitResult> committing
     )
     {
         var result = await committing;
@@ -92,15 +134,13 @@ internal sealed class SendOrder(
             return result;
         }
 
-        if (!hasCaller)
-        {
-            await WhenClosed(source, result.Revision.Number);
-            return result;
-        }
-
-        return await WaitForCallerAsync(source, result.Revision.Number)
-            ? result
-            : new(CommitStatus.Unknown, default, Reason: Describe(source));
+        await WhenClosed(source, result.Revision.Number);
+        return _lateSends.MayContain(source, result.Revision.Number)
+            ? result with
+            {
+                Code = FailureCode.Undelivered,
+            }
+            : result;
     }
 
     /// <summary>Returns whether an event, or a batch that it begins, needs <see cref="WaitAsync"/>.</summary>
@@ -161,17 +201,18 @@ internal sealed class SendOrder(
     }
 
     /// <summary>Adds an ordered message that is in the outbox of a partition.</summary>
-    public void Add(PartitionId source, CommitOrder place, PartitionId target)
+    public void Add(PartitionId source, CommitOrder place, PartitionId target, EventRecord record)
     {
+        var message = new OpenMessage(target, LateKeys.HashOf(record));
         lock (_lock)
         {
             if (!IsLate(source, target))
             {
-                Open(source, place.Revision).Targets[place.Ordinal] = target;
+                Open(source, place.Revision).Targets[place.Ordinal] = message;
                 return;
             }
 
-            _lateSends.Add(source, place.Revision, PatienceFor(target));
+            AddLate(source, place.Revision, message);
         }
     }
 
@@ -240,24 +281,17 @@ internal sealed class SendOrder(
         }
     }
 
-    private static string Describe(PartitionId source) =>
-        $"A commit in partition {source} is stored, but a message with an ordering key has not reached its "
-        + "partition, so a later send could overtake it. Repeat the operation with its idempotency key when "
-        + "that partition is available.";
-
-    private TimeSpan PatienceFor(PartitionId target) =>
-        peers?.IsDown(target) == true ? default : LateTimeout;
-
-    private Task WhenClosed(PartitionId source, ulong revision)
+    private void AddLate(PartitionId source, ulong revision, OpenMessage message)
     {
-        if (!_hasOpen)
+        _lateSends.Add(source, revision);
+        if (message.Key is { } key)
         {
-            return Task.CompletedTask;
+            LateKeys.Add(new(source, message.Target, revision), key);
         }
 
-        lock (_lock)
+        if (message.Key is null || peers is not null)
         {
-            return _open.GetValueOrDefault((source, revision))?.Task ?? Task.CompletedTask;
+            metrics.Unordered(message.Target.App);
         }
     }
 
@@ -307,7 +341,7 @@ internal sealed class SendOrder(
                 send.Age += CheckInterval;
                 if (stopping.IsCancellationRequested)
                 {
-                    _lateSends.Add(send.Source, send.Revision, patience: default);
+                    _lateSends.Add(send.Source, send.Revision);
                     End(send);
                 }
                 else if (peers?.HasOpened(send.Source) != false)
@@ -337,8 +371,9 @@ internal sealed class SendOrder(
 
     private void ReleaseLate(OpenSend send)
     {
-        foreach (var (ordinal, target) in send.Targets)
+        foreach (var (ordinal, message) in send.Targets)
         {
+            var target = message.Target;
             if (send.Age > DeliveryTimeout || peers?.IsDown(target) == true)
             {
                 _late.Add((send.Source, target));
@@ -348,7 +383,7 @@ internal sealed class SendOrder(
                 }
 
                 _hasLate = true;
-                _lateSends.Add(send.Source, send.Revision, PatienceFor(target));
+                AddLate(send.Source, send.Revision, message);
                 send.Targets.Remove(ordinal);
             }
         }
@@ -391,6 +426,8 @@ internal sealed class SendOrder(
         });
     }
 
+    private readonly record struct OpenMessage(PartitionId Target, int? Key);
+
     private sealed class OpenSend(PartitionId source, ulong revision)
         : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
     {
@@ -399,7 +436,7 @@ internal sealed class SendOrder(
         public ulong Revision => revision;
 
         /// <summary>Targets of the undelivered messages, by ordinal.</summary>
-        public Dictionary<int, PartitionId> Targets { get; } = [];
+        public Dictionary<int, OpenMessage> Targets { get; } = [];
 
         public TimeSpan Age { get; set; }
 

@@ -168,8 +168,8 @@ internal static partial class Log
         1118,
         LogLevel.Warning,
         "Partition {Partition} has not confirmed the delivery of ordered messages in time. The messages "
-            + "stay stored, and their senders wait or get the status Unknown. Check that the partition is "
-            + "available and not full."
+            + "stay stored, and later sends with their ordering keys wait or fail. Check that the "
+            + "partition is available and not full."
     )]
     public static partial void DeliveryLate(ILogger logger, PartitionId partition);
 

@@ -34,4 +34,7 @@ internal enum FailureCode : byte
 
     /// <summary>The function has met a result or a stored value that only another version can read.</summary>
     ValueMisfit = 9,
+
+    /// <summary>No failure: a forwarded commit is stored, but its ordered messages can be late.</summary>
+    Undelivered = 10,
 }
