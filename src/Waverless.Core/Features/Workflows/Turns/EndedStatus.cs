@@ -29,17 +29,8 @@ internal static class EndedStatus
     {
         var commit = new Commit();
         commit.RequireRevision(stored.Key.Span, stored.Number, KeyArea.System);
-        var json = WorkflowJson.Write(status);
-        if (status.HasFailedCompensation)
-        {
-            commit.Put(stored.Key.Span, json, KeyArea.System);
-        }
-        else
-        {
-            var lifetimeMs = Math.Max(1, stored.DeadlineMs - turn.NowMs);
-            commit.PutFor(stored.Key.Span, json, lifetimeMs, KeyArea.System);
-        }
-
+        var lifetimeMs = Math.Max(1, stored.DeadlineMs - turn.NowMs);
+        commit.PutFor(stored.Key.Span, WorkflowJson.Write(status), lifetimeMs, KeyArea.System);
         await turn.Host.TryCommitAsync(turn.Call.Home, commit);
     }
 }

@@ -91,12 +91,14 @@ internal sealed class WorkflowJournal(
     public bool HasUnsavedPause => History.FindIndex(Saved, item => item.DueMs != 0) >= 0;
 
     /// <summary>
-    /// Remaining retention time of the workflow's records. Null if they do not expire.
+    /// Remaining retention time of the workflow's records. Null if the workflow has not ended.
     /// </summary>
     public TimeSpan? Lifetime =>
-        Status is { HasEnded: true, HasFailedCompensation: false, EndedAt: { } ended }
-            ? ended + turn.Host.Records.Retention - turn.Now
-            : null;
+        Status is { HasEnded: true, EndedAt: { } ended } ? ended + Retention - turn.Now : null;
+
+    // A node of 1.4.0 deletes an ended status without a deadline when a late message arrives.
+    private TimeSpan Retention =>
+        Status.HasFailedCompensation ? TimeSpan.FromDays(36_500) : turn.Host.Records.Retention;
 
     public void CountUnread(WorkflowRun run) =>
         Status = Status with { Published = PublishedBy(run), UnreadEvents = UnreadOf(run) };
@@ -141,9 +143,9 @@ internal sealed class WorkflowJournal(
         IsStatusOutdated = false;
         var key = WorkflowKeys.StatusOf(turn.Address.Function, turn.Id);
         var json = WorkflowJson.Write(Status);
-        if (Status is { HasEnded: true, HasFailedCompensation: false })
+        if (Status.HasEnded)
         {
-            var lifetime = (long)turn.Host.Records.Retention.TotalMilliseconds;
+            var lifetime = (long)Retention.TotalMilliseconds;
             turn.Outbox.Batch.Commit.PutFor(key, json, lifetime, KeyArea.System);
         }
         else
