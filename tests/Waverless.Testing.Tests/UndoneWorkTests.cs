@@ -98,6 +98,35 @@ public sealed class UndoneWorkTests
         Assert.Null(await workflows.FindAsync("shop/order", id));
     }
 
+    [Theory]
+    [MemberData(nameof(Decisions))]
+    public async Task A_restart_of_a_workflow_with_a_failed_compensation_becomes_a_dead_letter(
+        Layout layout,
+        bool followsCancellation
+    )
+    {
+        await using var host = await StartAsync(layout);
+        using var tenant = layout == Layout.Tenants ? TenantScope.Begin("acme") : null;
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+        var options = new WorkflowOptions { Id = "7", RestartIfEnded = true };
+        await workflows.StartAsync("shop/plan", new Order("ann"), options);
+        await host.RunUntilIdleAsync();
+        await workflows.CancelAsync("shop/plan", "7");
+        var wait = followsCancellation ? TimeSpan.FromSeconds(1) : TimeSpan.FromHours(2);
+        await Record.ExceptionAsync(() => host.AdvanceAsync(wait));
+
+        await workflows.StartAsync("shop/plan", new Order("ann"), options);
+        await Assert.ThrowsAsync<FailedEventsException>(() => host.AdvanceAsync(Weeks));
+        Assert.True((await workflows.FindAsync("shop/plan", "7"))!.HasFailedCompensation);
+        Assert.False(await workflows.TryStartAsync("shop/plan", new Order("ann"), options));
+
+        await workflows.TerminateAsync("shop/plan", "7", "Refunded by hand.");
+        await Record.ExceptionAsync(() => host.RunUntilIdleAsync());
+        Assert.Equal(1, await host.DeadLetters.ReplayAllAsync(new()));
+        await host.RunUntilIdleAsync();
+        Assert.Equal(WorkflowState.Running, (await workflows.FindAsync("shop/plan", "7"))!.State);
+    }
+
     private static async Task<string?> DescribeHealthAsync(WaverlessTestHost host)
     {
         var report = await host
@@ -124,6 +153,19 @@ public sealed class UndoneWorkTests
                     "shop/mail",
                     (string text) => Do("mail"),
                     f => f.OnMessage().Retry(attempts: 1)
+                )
+                .AddWorkflow(
+                    "shop/plan",
+                    async (WorkflowContext flow, Order order) =>
+                    {
+                        flow.OnFailure(async () =>
+                        {
+                            await flow.Sleep(TimeSpan.FromHours(1));
+                            await flow.Step("refund", () => Do("refund"));
+                        });
+                        await flow.WaitForEvent("end");
+                    },
+                    f => _ = layout == Layout.Keyed ? f.PartitionBy("customer") : f
                 )
                 .AddWorkflow(
                     "shop/order",

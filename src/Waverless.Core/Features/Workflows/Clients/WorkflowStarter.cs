@@ -177,6 +177,13 @@ internal sealed class WorkflowStarter(
                 return await BeginAsync(original, sender, within, mayQueue, ct);
             }
 
+            if (restarts && existing is { HasFailedCompensation: true })
+            {
+                // The start becomes a dead letter, unless a termination is waiting before it.
+                await markers.CheckAsync(location, existing, ct);
+                return mayQueue && await QueueAsync(original);
+            }
+
             if (existing is not null && !(existing.HasEnded && restarts))
             {
                 // A termination can be waiting, so the workflow's queue decides.

@@ -41,6 +41,14 @@ internal sealed class RunSuccession
                     !(item.NextStart is { IsUsed: false } || (IsRestart(item) && cancellation >= 0))
                 ),
         ];
+        if (run.Compensations.HasFailed)
+        {
+            // The ended run keeps its id, so the requests for the next run become dead letters.
+            Refused = Carried.Find(IsRestart);
+            Carried = [];
+            Left.RemoveAll(IsRestart);
+        }
+
         Left = [.. Left.Except<HistoryItem>(Carried, ReferenceEqualityComparer.Instance)];
     }
 
@@ -49,6 +57,9 @@ internal sealed class RunSuccession
 
     /// <summary>The request that begins the next run, and the later ones. Empty if no run follows.</summary>
     public List<HistoryItem> Carried { get; } = [];
+
+    /// <summary>A restart that cannot follow, because a compensation has failed. Null if none.</summary>
+    public HistoryItem? Refused { get; }
 
     /// <summary>The inputs that <c>ContinueAsNew</c> keeps, with the carried ones last.</summary>
     public IEnumerable<HistoryItem> Continued =>
@@ -63,6 +74,10 @@ internal sealed class RunSuccession
         Carried
             .Select((item, index) => index == 0 ? MarkUsed(item) : item)
             .Where(item => !IsRestart(item));
+
+    public static string DescribeRefusal(string id) =>
+        $"The workflow '{id}' was not restarted, because a compensation of its last run has failed. "
+        + "Retry or terminate that run, and replay this message when the run has ended.";
 
     public static bool IsRestart(HistoryItem item) => item.Name == HistoryItem.Restart;
 

@@ -85,6 +85,14 @@ internal sealed class UndeliveredEvents(TurnContext turn, WorkflowJournal journa
         }
     }
 
+    /// <summary>Adds a restart that has waited for a clean-up which has failed.</summary>
+    public void AddRestart(HistoryItem restart) =>
+        AddStart(
+            WorkflowMessage.Restart,
+            new(restart.Data, restart.Type!),
+            RunSuccession.DescribeRefusal(turn.LocalId)
+        );
+
     /// <summary>Adds the dead letters to the turn's commit. Any excess is committed first.</summary>
     /// <remarks>If the turn is then repeated, these events get a second dead letter.</remarks>
     public async ValueTask WriteAsync()
@@ -160,7 +168,11 @@ internal sealed class UndeliveredEvents(TurnContext turn, WorkflowJournal journa
             return;
         }
 
-        var input = WorkflowMessage.Restart.WithEvent(raised.Name, raised.Data.Span);
+        AddStart(WorkflowMessage.Restart.WithEvent(raised.Name, raised.Data.Span), start, error);
+    }
+
+    private void AddStart(WorkflowInput input, NextStart start, string error)
+    {
         _letters.Add(
             turn.Outbox.ToSelf(input, TimeSpan.Zero, start.Input) with
             {

@@ -145,6 +145,24 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         }
     }
 
+    /// <summary>Makes a restart a dead letter if it would replace a failed compensation.</summary>
+    public static async ValueTask DemandCompensatedAsync(TurnContext turn, Workflow? status)
+    {
+        if (
+            status is { HasFailedCompensation: true }
+            && turn.Input.Restarts
+            && TurnInputs.CanAffect(turn, status)
+        )
+        {
+            await ClearMarkersAsync(turn);
+            await turn.CommitBatchAsync(step: null);
+            throw new InvocationRefusedException(
+                InvocationStatus.PermissionDenied,
+                RunSuccession.DescribeRefusal(turn.LocalId)
+            );
+        }
+    }
+
     /// <summary>Updates the partition of a parent, because a pause would hold the reply elsewhere.</summary>
     public static async ValueTask<Workflow> FollowParentAsync(TurnContext turn, Workflow status) =>
         status.Parent is { } parent
@@ -331,6 +349,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
             && TurnInputs.CanAffect(turn, status)
         )
         {
+            await DemandCompensatedAsync(turn, status);
             await BeginRunAsync(claim);
             return false;
         }

@@ -69,6 +69,11 @@ internal sealed class WorkflowLifecycle(
         }
 
         var succession = new RunSuccession(journal, run);
+        if (succession.Refused is { } refused)
+        {
+            (Undelivered ??= new(turn, journal)).AddRestart(refused);
+        }
+
         journal.Status = journal.Status with
         {
             UnreadEvents = EventCounts.Sum(EventCounts.In(succession.Left)),

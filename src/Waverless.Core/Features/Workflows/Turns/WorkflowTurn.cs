@@ -80,6 +80,8 @@ internal sealed class WorkflowTurn(
                 await (turn.Input.IsStart ? default : TurnRouter.DemandKeyAsync(turn, status));
             }
 
+            await TurnRouter.DemandCompensatedAsync(turn, status);
+
             // A start that was committed with its status has no marker.
             var hasOwnStatus =
                 turn.Input is { IsStart: true, Restarts: false }
