@@ -32,6 +32,9 @@ internal sealed class WorkflowProblems(
     /// <summary>Age at which health counts again, to find workflows that other nodes have ended.</summary>
     private static readonly TimeSpan RecountInterval = TimeSpan.FromMinutes(10);
 
+    /// <summary>The same for a count that is incomplete or has found workflows, which can move.</summary>
+    private static readonly TimeSpan ProblemRecountInterval = TimeSpan.FromMinutes(1);
+
     /// <summary>Short, because the overview must also respond while the store does not.</summary>
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(2);
 
@@ -63,12 +66,13 @@ internal sealed class WorkflowProblems(
     /// <remarks>A count reads every status, so a probe avoids it while nothing has changed.</remarks>
     public async ValueTask<string?> DescribeUncompensatedAsync(CancellationToken ct)
     {
-        if (!HasWorkflows || HasNoUncompensated(Counter.Latest))
+        if (!HasWorkflows)
         {
             return null;
         }
 
-        var counts = await Counter.ReadAsync(ProbeTimeout, ct);
+        var latest = Counter.Latest;
+        var counts = IsCurrent(latest) ? latest : await Counter.ReadAsync(ProbeTimeout, ct);
         var found = (counts?.Uncompensated ?? [])
             .Where(one => !UndoneWork.IsConfined(node, one.Key.App))
             .Select(one => ($"{one.Key}", one.Value.Count));
@@ -124,10 +128,15 @@ internal sealed class WorkflowProblems(
             : new Finding(name, FindingStatus.Unavailable, "Not all workflows have been read yet.");
     }
 
-    private bool HasNoUncompensated(StateCounts? counts) =>
-        counts is { IsComplete: true, Uncompensated.Count: 0, CountedAt: var countedAt }
-        && time.GetUtcNow() - countedAt < RecountInterval
-        && node.Execution.Workflows.LastFailedCompensationMs < countedAt.ToUnixTimeMilliseconds();
+    private bool IsCurrent(StateCounts? counts)
+    {
+        var interval = counts is { IsComplete: true, Uncompensated.Count: 0 }
+            ? RecountInterval
+            : ProblemRecountInterval;
+        return counts is { CountedAt: var countedAt }
+            && time.GetUtcNow() - countedAt < interval
+            && node.Execution.Workflows.UncompensatedChangedMs < countedAt.ToUnixTimeMilliseconds();
+    }
 
     private static List<Alert> AlertsOf(StateCounts counts) =>
         [

@@ -44,8 +44,8 @@ internal sealed partial class WorkflowReports
     /// <summary>Receives each workflow that fails or gets stuck. Null outside tests.</summary>
     public Action<Workflow>? FailureObserver { get; set; }
 
-    /// <summary>Last end with a failed compensation on this node, in Unix milliseconds, or 0.</summary>
-    public long LastFailedCompensationMs { get; set; }
+    /// <summary>Last local change of a run with a failed compensation, in Unix milliseconds, or 0.</summary>
+    public long UncompensatedChangedMs { get; set; }
 
     /// <summary>Registers the gauge of the workflows that need attention.</summary>
     public void ObserveStuck(Func<IEnumerable<(FunctionAddress Function, long Count)>> count) =>

@@ -283,6 +283,7 @@ internal sealed class WorkflowLifecycle(
     /// </returns>
     public List<HistoryItem> Rewind(List<HistoryItem> waiting)
     {
+        ReportIfUncompensated();
         journal.Status = journal.Status with
         {
             State = WorkflowState.Running,
@@ -365,6 +366,7 @@ internal sealed class WorkflowLifecycle(
             }
         );
         journal.Records.Rewrite();
+        ReportIfUncompensated();
         var ended = journal.Status;
         Unanswered = UnansweredRequests.Find(journal);
         turn.Host.OnCommitted(() => ReportEnd(ended, error));
@@ -424,6 +426,7 @@ internal sealed class WorkflowLifecycle(
     /// <summary>Lets an ended run expire. Its parent and its children already know of its end.</summary>
     private void GiveUpCompensation(string reason)
     {
+        ReportIfUncompensated();
         journal.Put(
             journal.Status with
             {
@@ -434,6 +437,17 @@ internal sealed class WorkflowLifecycle(
         );
         journal.Records.Rewrite();
         HasEnded = true;
+    }
+
+    /// <summary>Makes health count again after a change of a run with a failed compensation.</summary>
+    private void ReportIfUncompensated()
+    {
+        if (journal.Status.HasFailedCompensation)
+        {
+            turn.Host.OnCommitted(() =>
+                turn.Host.Reports.UncompensatedChangedMs = turn.Host.Records.NowMs
+            );
+        }
     }
 
     private HistoryItem RetriedStart(HistoryItem start) =>
@@ -490,11 +504,6 @@ internal sealed class WorkflowLifecycle(
     {
         turn.Host.Reports.CountEnd(turn.Address, ended.State.ToString());
         turn.Host.Reports.ReportUnread(turn.Address, turn.LocalId, ended.UnreadEvents);
-        if (ended.HasFailedCompensation)
-        {
-            turn.Host.Reports.LastFailedCompensationMs = turn.Host.Records.NowMs;
-        }
-
         if (ended.State == WorkflowState.Succeeded)
         {
             turn.Host.Function.Failures.RecordSuccess();
