@@ -43,21 +43,23 @@ internal static class RequestTenants
         AmbientContext.BeginTenant(new(key, TenantAccess.Denied));
     }
 
-    /// <summary>Like <see cref="RejectMissing"/>, and records the tenant of a host's endpoint.</summary>
-    public static Task? Admit(HttpContext http)
+    /// <summary>Runs a host's endpoint that needs a tenant, and records the tenant after a success.</summary>
+    public static async Task RunAsync(HttpContext http, RequestDelegate endpoint)
     {
         if (AmbientTenant.Current.Key is not { } tenant)
         {
-            return RejectMissing(http);
+            await RejectMissing(http)!;
+            return;
         }
 
         var node = http.RequestServices.GetRequiredService<Node>();
-        if (node.IsReady)
+        var seen = node.IsReady ? node.Catalog.Plugins.Find<SeenTenants>() : null;
+        var found = seen?.FindNew(node.Tenants.Respell(tenant)!);
+        await endpoint(http);
+        if (found is { } unrecorded && http.Response.StatusCode < 400)
         {
-            node.Catalog.Plugins.Find<SeenTenants>()?.Add(node.Tenants.Respell(tenant)!);
+            seen!.Add(unrecorded);
         }
-
-        return null;
     }
 
     /// <summary>Responds to a request without a tenant. Returns null if there is a tenant.</summary>

@@ -33,7 +33,7 @@ public static class WaverlessHttpTenantExtensions
         {
             if (endpoint.RequestDelegate is { } next)
             {
-                endpoint.RequestDelegate = http => RequestTenants.Admit(http) ?? next(http);
+                endpoint.RequestDelegate = http => RequestTenants.RunAsync(http, next);
             }
         });
         return endpoints;

@@ -10,7 +10,7 @@ using Waverless.Repartitioning;
 
 namespace Waverless.Tenancy;
 
-/// <summary>Stores a record for each tenant that has had work in an app. Thread-safe.</summary>
+/// <summary>Stores a record for each tenant whose work has succeeded in an app. Thread-safe.</summary>
 /// <remarks>A tenant whose data are rows has no key by which it could be found without ListWith.</remarks>
 internal sealed class SeenTenants(CommitPipeline commits, BackgroundTasks tasks)
     : RecordKind(KeyPrefix, RecordExport.Unordered, null),
@@ -24,6 +24,8 @@ internal sealed class SeenTenants(CommitPipeline commits, BackgroundTasks tasks)
 
     // The values are versions of the lockouts, because an erasure or an import deletes the record.
     private readonly ConditionalWeakTable<DeployedApp, Remembered> _remembered = [];
+
+    private volatile FirstApp? _first;
 
     /// <summary>Adds the recorded tenants of apps, in normal form.</summary>
     /// <exception cref="StorageException">A partition cannot be read.</exception>
@@ -55,34 +57,35 @@ internal sealed class SeenTenants(CommitPipeline commits, BackgroundTasks tasks)
 
     public bool AppliesTo(DeployedFunction function) => function.NeedsTenant() && !IsListed;
 
-    public ValueTask<InvocationResult> InvokeAsync(RunChain rest, CancellationToken ct)
+    public ValueTask<InvocationResult> InvokeAsync(RunChain rest, CancellationToken ct) =>
+        rest.Run.Call is { IsDryRun: false, Tenant: { } tenant }
+        && FindNew(rest.Run.Function.App, tenant) is { } unrecorded
+            ? InvokeAndAddAsync(rest, unrecorded, ct)
+            : rest.InvokeAsync(ct);
+
+    /// <summary>Returns a tenant whose work belongs to no app. Null if it needs no record.</summary>
+    /// <remarks>The first app with tenants gets the record.</remarks>
+    public NewTenant? FindNew(string tenant) =>
+        !IsListed && FindFirstApp() is { } app ? FindNew(app, tenant) : null;
+
+    /// <summary>Begins the commit of a record, and does not wait for the result.</summary>
+    public void Add(NewTenant unrecorded)
     {
-        if (rest.Run.Call is { IsDryRun: false, Tenant: { } tenant })
+        var (app, tenant, version) = unrecorded;
+        var remembered = _remembered.GetOrCreateValue(app);
+        if (remembered.Count >= RememberedMax)
         {
-            Add(rest.Run.Function.App, tenant);
+            remembered.Clear();
         }
 
-        return rest.InvokeAsync(ct);
-    }
-
-    /// <summary>Records a tenant whose work belongs to no app, in the first app with tenants.</summary>
-    public void Add(string tenant)
-    {
-        DeployedApp? first = null;
-        foreach (var (name, app) in commits.Catalog.Apps)
+        var commit = new Commit();
+        var key = Encoding.UTF8.GetBytes(KeyPrefix + tenant);
+        commit.RequireAbsent(key, KeyArea.System);
+        commit.Put(key, default, KeyArea.System);
+        if (commits.Lockouts.Guard(commit, app.Manifest.Name, null, tenant, version) is null)
         {
-            if (
-                app.Manifest is { HasTenants: true, Confinement: null }
-                && (first is null || string.CompareOrdinal(name, first.Manifest.Name) < 0)
-            )
-            {
-                first = app;
-            }
-        }
-
-        if (first is not null && !IsListed)
-        {
-            Add(first, tenant);
+            remembered[tenant] = version;
+            AwaitInBackground(StoreAsync(app, tenant, commit));
         }
     }
 
@@ -101,30 +104,44 @@ internal sealed class SeenTenants(CommitPipeline commits, BackgroundTasks tasks)
 
     private static string TenantOf(KvKey key) => key.ToString()[KeyPrefix.Length..];
 
-    /// <summary>Begins the commit before the tenant's work, which does not wait for the result.</summary>
-    private void Add(DeployedApp app, string tenant)
+    private DeployedApp? FindFirstApp()
     {
-        var remembered = _remembered.GetOrCreateValue(app);
+        var catalog = commits.Catalog;
+        var first = _first;
+        if (first is null || !ReferenceEquals(first.Catalog, catalog))
+        {
+            var app = catalog
+                .Apps.Values.Where(one => one.Manifest is { HasTenants: true, Confinement: null })
+                .MinBy(one => one.Manifest.Name, StringComparer.Ordinal);
+            _first = first = new(catalog, app);
+        }
+
+        return first.App;
+    }
+
+    private NewTenant? FindNew(DeployedApp app, string tenant)
+    {
         var version = commits.Lockouts.Version;
-        if (remembered.TryGetValue(tenant, out var known) && known == version)
+        return
+            _remembered.GetOrCreateValue(app).TryGetValue(tenant, out var known) && known == version
+            ? null
+            : new NewTenant(app, tenant, version);
+    }
+
+    // A request can name any tenant, so only the code's response shows that the tenant exists.
+    private async ValueTask<InvocationResult> InvokeAndAddAsync(
+        RunChain rest,
+        NewTenant unrecorded,
+        CancellationToken ct
+    )
+    {
+        var result = await rest.InvokeAsync(ct);
+        if (result is { IsCompleted: true, HttpStatus: < 400 })
         {
-            return;
+            Add(unrecorded);
         }
 
-        if (remembered.Count >= RememberedMax)
-        {
-            remembered.Clear();
-        }
-
-        var commit = new Commit();
-        var key = Encoding.UTF8.GetBytes(KeyPrefix + tenant);
-        commit.RequireAbsent(key, KeyArea.System);
-        commit.Put(key, default, KeyArea.System);
-        if (commits.Lockouts.Guard(commit, app.Manifest.Name, null, tenant, version) is null)
-        {
-            remembered[tenant] = version;
-            AwaitInBackground(StoreAsync(app, tenant, commit));
-        }
+        return result;
     }
 
     private void AwaitInBackground(Task storing) => tasks.Start(() => storing);
@@ -151,5 +168,10 @@ internal sealed class SeenTenants(CommitPipeline commits, BackgroundTasks tasks)
         }
     }
 
+    private sealed record FirstApp(CatalogSnapshot Catalog, DeployedApp? App);
+
     private sealed class Remembered() : ConcurrentDictionary<string, long>(StringComparer.Ordinal);
 }
+
+/// <summary>A tenant that may lack a record, with the version of the lockouts before its work.</summary>
+internal readonly record struct NewTenant(DeployedApp App, string Id, long Version);

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -21,6 +22,11 @@ public sealed class SeenTenantTests
                 .UseTenants(tenants => tenants.FromClaim("tid"))
                 .AddFunction("saas/rows", () => { }, f => f.OnMessage().Post())
                 .AddFunction(
+                    "saas/missing",
+                    () => FunctionResponse.Problem(404, "unknown"),
+                    f => f.Post()
+                )
+                .AddFunction(
                     "bills/charge",
                     (ICurrentTenant tenant) =>
                     {
@@ -35,6 +41,11 @@ public sealed class SeenTenantTests
         foreach (var kind in Kinds)
         {
             await WorkAsync(host, kind);
+        }
+
+        using (TenantScope.Begin("mistyped"))
+        {
+            await Record.ExceptionAsync(async () => await host.Invoke("saas/missing"));
         }
 
         Assert.Equal(Kinds, await BillAsync());
