@@ -286,7 +286,7 @@ internal static class JsonPayload
         var read =
             ParameterShape.AcceptsNull(parameter)
             && SymbolEqualityComparer.Default.Equals(type, parameter.Type)
-                ? "ReadJsonAsync"
+                ? "ReadNullableJsonAsync"
                 : "ReadNeededJsonAsync";
         var value = $"await {PlainPayload.Payloads}.{read}(context, {json.Metadata(type)})";
         return PlainPayload.OrElse(parameter, value);

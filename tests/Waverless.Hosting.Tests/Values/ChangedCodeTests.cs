@@ -5,6 +5,7 @@ using Waverless.Functions;
 using Waverless.Hosting.Support;
 using Waverless.Invocations;
 using Waverless.Jobs;
+using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Workflows;
 
@@ -27,6 +28,8 @@ public sealed class ChangedCodeTests : IDisposable
     [InlineData("payload")]
     [InlineData("result")]
     [InlineData("argument")]
+    [InlineData("nothing")]
+    [InlineData("body")]
     [ExpectsLog(LogId.EventWaitsForCode)]
     public async Task A_job_waits_in_health_without_attempts_until_other_code_can_read_it(
         string function
@@ -35,7 +38,7 @@ public sealed class ChangedCodeTests : IDisposable
         string id;
         await using (
             var node = await StartAsync(waverless =>
-                Add<Renamed>(waverless, (int order, string? note) => "wrong")
+                Add<Renamed>(waverless, (int order, string? note) => "wrong", () => "wrong")
             )
         )
         {
@@ -55,19 +58,24 @@ public sealed class ChangedCodeTests : IDisposable
                 one => one.State is not (JobState.Waiting or JobState.Running)
             );
             Assert.Equal((JobState.Retrying, 0), (job.State, job.Attempts));
-            Assert.Contains("[FormerMember(\"amount\"", job.Error);
+            var member = function == "nothing" ? "order" : "amount";
+            Assert.Contains($"[FormerMember(\"{member}\"", job.Error);
             await node.Host.StopAsync();
         }
 
-        await using var later = await StartAsync(waverless => Add<Declared>(waverless, Refunded));
+        await using var later = await StartAsync(waverless =>
+            Add<Declared>(waverless, Refunded, Refunded)
+        );
         var ended = (await JobsOf(later).WaitAsync(id))!;
         Assert.Equal(("80", 1), (ended.Result?.Text, ended.Attempts));
 
-        static void Add<T>(IWaverlessBuilder waverless, Delegate ofArguments)
+        static void Add<T>(IWaverlessBuilder waverless, Delegate ofArguments, Delegate ofNothing)
             where T : IHasTotal =>
             waverless
                 .AddFunction("shop/payload", (T refund) => $"{refund.Total}", f => f.OnMessage())
                 .AddFunction("shop/argument", ofArguments, f => f.OnMessage().Get())
+                .AddFunction("shop/nothing", ofNothing, f => f.OnMessage().Get())
+                .AddFunction("shop/body", ReadBodyAsync<T>, f => f.OnMessage())
                 .AddFunction("shop/quote", () => new Refund(7, 80), f => f.Rpc())
                 .AddFunction(
                     "shop/result",
@@ -75,6 +83,61 @@ public sealed class ChangedCodeTests : IDisposable
                         $"{(await context.CallAsync<T>("shop/quote", new { }))!.Total}",
                     f => f.OnMessage()
                 );
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
+    public async Task A_function_that_has_started_does_not_run_again_if_it_has_a_single_attempt()
+    {
+        await using var node = await TestNode.StartAsync(waverless =>
+            waverless
+                .UseMemory()
+                .AddFunction(
+                    "shop/body",
+                    ReadBodyAsync<Renamed>,
+                    f => f.OnMessage().Retry(attempts: 1)
+                )
+        );
+
+        var id = await JobsOf(node).EnqueueJsonAsync("shop/body", new Refund(7, 80));
+
+        var job = (await JobsOf(node).WaitAsync(id))!;
+        Assert.Equal((JobState.Failed, 1), (job.State, job.Attempts));
+    }
+
+    [FullRunFact]
+    [ExpectsLog(LogId.EventWaitsForCode)]
+    public async Task A_message_that_has_waited_several_times_runs_with_other_code()
+    {
+        await using (
+            var node = await StartAsync(waverless =>
+                waverless.AddFunction("shop/refund", (Renamed refund) => "", f => f.OnMessage())
+            )
+        )
+        {
+            await node.Store("shop").EnqueueJsonAsync("refund", new Refund(7, 80));
+            await Eventually.HoldsAsync(() =>
+                node
+                    .Node.FunctionQueues.QueuesOf(null)
+                    .Any(queue =>
+                        queue.Survey(survey => survey.DescribeProgress(0)).Repeated
+                            is (_, { Count: > 2 })
+                    )
+            );
+            await node.Host.StopAsync();
+        }
+
+        var total = new TaskCompletionSource<int>(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
+        await using var later = await StartAsync(waverless =>
+            waverless.AddFunction(
+                "shop/refund",
+                (Declared refund) => total.TrySetResult(refund.Total),
+                f => f.OnMessage()
+            )
+        );
+        Assert.Equal(80, await total.Task);
     }
 
     [Fact]
@@ -213,6 +276,9 @@ public sealed class ChangedCodeTests : IDisposable
 
     [FormerMember("amount", nameof(total))]
     private static string Refunded(int order, int total) => $"{total}";
+
+    private static async Task<string> ReadBodyAsync<T>(FunctionContext context)
+        where T : IHasTotal => $"{(await context.ReadJsonAsync<T>())!.Total}";
 
     private static IJobs JobsOf(TestNode node) => node.Services.GetRequiredService<IJobs>();
 

@@ -4,6 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Runtime.Managed;
 using Waverless.Serialization;
 
@@ -92,13 +93,32 @@ public static class FunctionContextPayloadExtensions
     )
     {
         await context.ReadBytesAsync();
+        try
+        {
+            return ReadJson(context, type);
+        }
+        catch (InvocationRefusedException refused) when (refused.Code == FailureCode.InputMisfit)
+        {
+            // The function has started, so another run repeats its effects.
+            throw new InvocationRefusedException(refused.Status, refused.Message)
+            {
+                Code = FailureCode.ValueMisfit,
+            };
+        }
+    }
 
-        // A contract with its own names describes the JSON of another system, such as a webhook.
-        var isForeign =
-            type.Options.PropertyNamingPolicy is { } names
-            && names != JsonNamingPolicy.CamelCase
-            && type.Options != context.Inputs?.Json?.Invoke();
-        return PayloadJson.Read(context, isForeign ? type : WebPayload.Resolve(context, type));
+    /// <summary>Returns the argument for a nullable JSON parameter. For generated code.</summary>
+    /// <typeparam name="T">Type of the payload.</typeparam>
+    /// <param name="context">Context of the invocation.</param>
+    /// <param name="type">JSON metadata of the type.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static async ValueTask<T?> ReadNullableJsonAsync<T>(
+        this FunctionContext context,
+        JsonTypeInfo<T> type
+    )
+    {
+        await context.ReadBytesAsync();
+        return ReadJson(context, type);
     }
 
     /// <summary>Deserializes a required payload from JSON.</summary>
@@ -115,7 +135,8 @@ public static class FunctionContextPayloadExtensions
         JsonTypeInfo<T> type
     )
     {
-        var payload = await context.ReadJsonAsync(type);
+        await context.ReadBytesAsync();
+        var payload = ReadJson(context, type);
         return
             payload is null && default(T) is null && Nullable.GetUnderlyingType(typeof(T)) is null
             ? throw PayloadJson.InvalidPayload(context, typeof(T), "it is null.")
@@ -127,4 +148,14 @@ public static class FunctionContextPayloadExtensions
     [RequiresDynamicCode("JSON by reflection; pass a JsonTypeInfo<T> instead.")]
     public static ValueTask<T?> ReadJsonAsync<T>(this FunctionContext context) =>
         context.ReadJsonAsync(WebPayload.TypeOf(context, WebJson.TypeOf<T>()));
+
+    private static T? ReadJson<T>(FunctionContext context, JsonTypeInfo<T> type)
+    {
+        // A contract with its own names describes the JSON of another system, such as a webhook.
+        var isForeign =
+            type.Options.PropertyNamingPolicy is { } names
+            && names != JsonNamingPolicy.CamelCase
+            && type.Options != context.Inputs?.Json?.Invoke();
+        return PayloadJson.Read(context, isForeign ? type : WebPayload.Resolve(context, type));
+    }
 }

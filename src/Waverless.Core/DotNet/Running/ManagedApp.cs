@@ -5,6 +5,7 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;
+using Waverless.Runtime.Managed.Rules;
 using Waverless.Runtime.Middleware;
 using Waverless.Serialization;
 using Waverless.Sql;
@@ -170,6 +171,16 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             if (function is not null && call.Batch is not { Current: > 0 })
             {
                 host.InstanceReady();
+            }
+
+            if (
+                function is { IgnoresPayload: true }
+                && call.Event is not null
+                && !WebPayload.IsRequest(context)
+                && CallConvention.HasParametersInPayload(call)
+            )
+            {
+                function.Inputs.DemandNoArguments(context.Input, context.Payload);
             }
 
 #pragma warning disable CA2012 // Each value of the variable is consumed once.

@@ -399,7 +399,12 @@ internal sealed class EventSettlement(
         }
 
         parts.Cascades.Responded(pending.Record.Cascade, result);
-        if (RerunReason.OfMisfit(result.Code) is { } misfit)
+
+        // A function with a single attempt must not repeat the effects of a run that has started.
+        var mayRunAgain =
+            result.Code != FailureCode.ValueMisfit
+            || retries.HasAttemptsLeft(1, function.Retry, ErrorClass.Failed);
+        if (mayRunAgain && RerunReason.OfMisfit(result.Code) is { } misfit)
         {
             return WaitForCodeAsync(lane, pending, misfit, result);
         }
@@ -461,6 +466,12 @@ internal sealed class EventSettlement(
         if (earlier == 0)
         {
             Log.WaitsForCode(parts.Logger, lane.Address, pending.Id, result.Error);
+        }
+        else if (owners.OfOutcome(pending) is null)
+        {
+            // The first wait has stored the error, and the event has no status that the run has changed.
+            Postpone(lane, pending, reason, result.Error);
+            return default;
         }
 
         parts.Metrics.Rerun(lane.Address, reason.Name);

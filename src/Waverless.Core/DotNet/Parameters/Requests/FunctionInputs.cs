@@ -68,8 +68,7 @@ internal sealed record FunctionInputs(
         var isLacking =
             value.ValueKind == JsonValueKind.Undefined
             && Parameters.Any(one => one.Name == name && !one.IsOptional);
-        var isJob = JobTag.Of(call.Event) is { Caller: null } && SentArguments.AreChosen(call);
-        if (IgnoresPayload && (isLacking || isJob) && FindUnknown(call, json) is { } unknown)
+        if (IgnoresPayload && (isLacking || IsJob(call)) && FindUnknown(call, json) is { } unknown)
         {
             throw SentArguments.Refuse(call, unknown, isLacking ? name : null);
         }
@@ -105,6 +104,25 @@ internal sealed record FunctionInputs(
             )
             : texts;
     }
+
+    /// <summary>Refuses a job with arguments if the function ignores its payload and binds nothing.</summary>
+    /// <exception cref="InvocationRefusedException">The job has an argument.</exception>
+    public void DemandNoArguments(Invocation call, in Payload payload)
+    {
+        if (
+            IsJob(call)
+            && !payload.Bytes.IsEmpty
+            && !Parameters.Any(one => one.Part is RequestPart.Route or RequestPart.Query)
+            && Parse(payload.Bytes) is { ValueKind: JsonValueKind.Object } json
+            && FindUnknown(call, json) is { } unknown
+        )
+        {
+            throw SentArguments.Refuse(call, unknown, lacking: null);
+        }
+    }
+
+    private static bool IsJob(Invocation call) =>
+        JobTag.Of(call.Event) is { Caller: null } && SentArguments.AreChosen(call);
 
     private string? FindUnknown(Invocation call, JsonElement json) =>
         json.EnumerateObject()
