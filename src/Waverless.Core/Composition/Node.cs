@@ -265,7 +265,7 @@ internal sealed class Node : IAsyncDisposable
     /// <exception cref="StorageException">The store cannot be opened.</exception>
     public async Task StartAsync(Func<Task> deploy, CancellationToken ct)
     {
-        await OpenAsync(deploy, ct);
+        await OpenAsync(deploy, static () => Task.CompletedTask, ct);
         StartEvents();
     }
 
@@ -273,8 +273,11 @@ internal sealed class Node : IAsyncDisposable
     /// Opens the store, calls <paramref name="deploy"/> to deploy the apps, and starts to serve
     /// calls. Events and timers start with <see cref="StartEvents"/>.
     /// </summary>
+    /// <param name="deploy">Deploys the apps.</param>
+    /// <param name="check">Can refuse the apps when the metadata is readable, before timers change.</param>
+    /// <param name="ct">Cancels the start.</param>
     /// <exception cref="StorageException">The store cannot be opened.</exception>
-    public async Task OpenAsync(Func<Task> deploy, CancellationToken ct)
+    public async Task OpenAsync(Func<Task> deploy, Func<Task> check, CancellationToken ct)
     {
         await _node.Parts.Engine.OpenAsync(
             new CommitListeners(Events, _timers.Deadlines, _writes.Sweeps, Catalog),
@@ -308,6 +311,7 @@ internal sealed class Node : IAsyncDisposable
 
         await _events.Handover.OpenAllAsync(ct);
         _writes.Collector.SignalAll();
+        await check();
         await _timers.Setup.StartAsync();
         Missing.Check();
         Readiness.Set();

@@ -81,9 +81,9 @@ internal sealed class NodeStart(
                     apps = await startup.DeployAsync(node.Deployer, node.Catalog, ct);
                     removals.Resume();
                 },
+                () => ShapeCheck.RunAsync(node),
                 ct
             );
-            await ShapeCheck.RunAsync(node);
         }
         catch (Exception failure)
         {

@@ -32,7 +32,8 @@ public static class EntityMigration
                     index.Properties.SequenceEqual(properties)
                 )?.Name,
             Earlier = EntityKind<TOld>.Instance,
-            KeepUnknown = static (stored, json) => TOld.Entity.KeepUnknown(stored, json),
+            KeepUnknown = static (stored, json, isLeftover) =>
+                TOld.Entity.KeepUnknown(stored, json, isLeftover),
             EarlierIndexNames = static () => TOld.Entity.AllIndexNames,
             FindMismatch = static entry => TOld.Entity.FindMismatch(entry),
         };
@@ -62,7 +63,8 @@ public sealed class EntityMigration<T>
     internal EntityKind? Earlier { get; init; }
 
     /// <inheritdoc cref="EntityType{T}.KeepUnknown"/>
-    internal Func<KvEntry, byte[], byte[]> KeepUnknown { get; init; } = static (_, json) => json;
+    internal Func<KvEntry, byte[], Predicate<string>?, byte[]> KeepUnknown { get; init; } =
+        static (_, json, _) => json;
 
     /// <inheritdoc cref="EntityType{T}.FindMismatch"/>
     internal Func<KvEntry, string?> FindMismatch { get; init; } = static _ => null;

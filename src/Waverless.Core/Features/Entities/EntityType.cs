@@ -212,16 +212,16 @@ public sealed class EntityType<T>
 
     /// <summary>Returns new JSON with the members of the stored entity that its type does not have.</summary>
     /// <exception cref="JsonException">The members have no place in the new JSON.</exception>
-    internal byte[] KeepUnknown(in KvEntry stored, byte[] json)
+    internal byte[] KeepUnknown(in KvEntry stored, byte[] json, Predicate<string>? isLeftover)
     {
         if (EntityVersion.Of(stored.Value.Span) < Version)
         {
-            return T.Migration!.KeepUnknown(stored, json);
+            return T.Migration!.KeepUnknown(stored, json, isLeftover);
         }
 
         try
         {
-            return Codec.KeepUnknown(EntityVersion.Without(stored.Value.Span), json);
+            return Codec.KeepUnknown(EntityVersion.Without(stored.Value.Span), json, isLeftover);
         }
         catch (MisfitException misfit)
         {

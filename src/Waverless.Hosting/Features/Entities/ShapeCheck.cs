@@ -68,7 +68,7 @@ internal static class ShapeCheck
         );
         foreach (var kind in entities.Kinds)
         {
-            await entities.ShapeOf(kind)!.CheckAsync(isWrite: true);
+            await entities.ShapeOf(kind)!.RecordAsync();
         }
     }
 

@@ -1,9 +1,13 @@
+using System.Buffers;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using CsCheck;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Entities;
+using Waverless.Entities.Json;
+using Waverless.Entities.Maintenance;
 using Waverless.Entities.Shapes;
 using Waverless.Hosting.Support;
 using Waverless.Kv;
@@ -68,6 +72,70 @@ public sealed class ChangedTypeTests
         await RefusedAsync(
             "'credit'",
             async () => await store.Query<First.Client>().FirstOrDefaultAsync()
+        );
+    }
+
+    [Fact]
+    public async Task A_save_replaces_an_entity_with_two_values_for_one_member()
+    {
+        await using var node = await StartAsync();
+        var store = node.Store("shop");
+        await store.SaveAsync(Ann);
+        await store.SaveAsync(new Declared.Client(1, 5, default));
+        await store.SaveAsync(Ann);
+        await RefusedAsync(
+            "different values",
+            async () => await store.GetAsync(Declared.Client.KeyOf(1))
+        );
+
+        await store.SaveAsync(new Declared.Client(1, 9, default));
+
+        Assert.Equal("""{"id":1,"credit":9,"tier":0}""", await store.GetTextAsync(Key));
+        Assert.Equal(
+            0,
+            await store.Query<Declared.Client>().Where(Declared.Client.By.Credit == 5).CountAsync()
+        );
+    }
+
+    [Theory]
+    [InlineData("0")]
+    [InlineData("0.00")]
+    [InlineData("false")]
+    [InlineData("null")]
+    [InlineData("\"\"")]
+    [InlineData("[]")]
+    [InlineData("\"leftover\"")]
+    public void A_changed_item_keeps_a_zero_or_a_leftover(string value)
+    {
+        var stored = $$"""{"parts":[{"size":1,"x":3},{"size":2,"y":{{value}}}]}""";
+
+        var kept = UnknownMembers.Keep(
+            Encoding.UTF8.GetBytes(stored),
+            """{"parts":[{"size":1},{"size":7}]}"""u8.ToArray(),
+            EntityKind<Crate>.Instance.Shape,
+            path => path == "parts[].y" && value.Contains("leftover", StringComparison.Ordinal)
+        );
+
+        Assert.Equal(stored.Replace('2', '7'), Encoding.UTF8.GetString(kept));
+    }
+
+    [Fact]
+    public async Task A_type_is_usable_without_the_metadata_and_is_compared_when_that_returns()
+    {
+        await using var node = await StartAsync();
+        await node.Store("shop").SaveAsync(Ann);
+        var own = node.Node.Parts.Entities.Records!;
+        var engine = new FailingReads(own.Engine);
+        var records = new ShapeRecords(engine, own.Catalog, own.Tasks, own.Logger);
+        var shape = new EntityShape(records, "shop", EntityKind<Shifted.Client>.Instance);
+
+        await shape.CheckAsync(isWrite: false);
+        await shape.CheckAsync(isWrite: true);
+        Assert.False(shape.IsLeftover("fax"));
+
+        engine.IsDown = false;
+        await Eventually.HoldsAsync(async () =>
+            await Record.ExceptionAsync(() => shape.CheckAsync(isWrite: false)) is MisfitException
         );
     }
 
@@ -199,6 +267,22 @@ public sealed class ChangedTypeTests
 
     private static async Task RefusedAsync(string text, Func<Task> use) =>
         Assert.Contains(text, (await Assert.ThrowsAnyAsync<JsonException>(use)).Message);
+
+    private sealed class FailingReads(IStorageEngine inner) : DelegatingStorageEngine(inner)
+    {
+        public bool IsDown { get; set; } = true;
+
+        public override ValueTask<KvRead> GetAsync(
+            PartitionId p,
+            KvKey key,
+            ReadOptions how,
+            IBufferWriter<byte> into,
+            CancellationToken ct
+        ) =>
+            IsDown
+                ? throw new StorageException(StorageError.Unavailable, "The node is down.")
+                : Inner.GetAsync(p, key, how, into, ct);
+    }
 }
 
 [Entity("crate_{Id}")]

@@ -54,8 +54,11 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json, GetOnlyMembers? getOn
         Codec.Read<T>(ScriptMarks.Round(bytes, json), ignores);
 
     /// <inheritdoc cref="UnknownMembers.Keep"/>
-    public byte[] KeepUnknown(ReadOnlySpan<byte> stored, byte[] written) =>
-        UnknownMembers.Keep(stored, written, Codec.ShapeFor(stored));
+    public byte[] KeepUnknown(
+        ReadOnlySpan<byte> stored,
+        byte[] written,
+        Predicate<string>? isLeftover
+    ) => UnknownMembers.Keep(stored, written, Codec.ShapeFor(stored), isLeftover);
 
     public string? FindMismatch(ReadOnlySpan<byte> bytes) =>
         MemberCheck.Find(Codec.Rename(bytes), Read(bytes), Codec.ContractFor(bytes));

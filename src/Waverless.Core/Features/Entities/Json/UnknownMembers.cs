@@ -7,33 +7,44 @@ namespace Waverless.Entities.Json;
 /// <summary>Copies the members that a type does not have from a stored entity to its new JSON.</summary>
 /// <remarks>
 /// An object is identified by its member or its key in a dictionary. An item of a list has no identity, so
-/// only an unchanged item can keep its members.
+/// a changed item keeps only the members that mean nothing on another item: zeros and leftovers.
 /// </remarks>
 internal sealed class UnknownMembers
 {
     private readonly List<(int Offset, List<byte> Text)> _insertions = [];
     private readonly byte[] _written;
+    private readonly Predicate<string>? _isLeftover;
 
-    private UnknownMembers(byte[] written) => _written = written;
+    private UnknownMembers(byte[] written, Predicate<string>? isLeftover)
+    {
+        _written = written;
+        _isLeftover = isLeftover;
+    }
 
     /// <summary>Returns the JSON to store, which is the same array if nothing is missing.</summary>
     /// <param name="stored">JSON of the entity that is replaced.</param>
     /// <param name="written">JSON of the new entity.</param>
     /// <param name="shape">Shape of the type that reads <paramref name="stored"/>.</param>
+    /// <param name="isLeftover">Accepts the path of a member that no version reads. Can be null.</param>
     /// <exception cref="MisfitException">An item with unknown members has changed.</exception>
-    public static byte[] Keep(ReadOnlySpan<byte> stored, byte[] written, ValueShape? shape)
+    public static byte[] Keep(
+        ReadOnlySpan<byte> stored,
+        byte[] written,
+        ValueShape? shape,
+        Predicate<string>? isLeftover
+    )
     {
         if (shape is null || ShapeScan.Run(stored, shape) == ScanResult.Exact)
         {
             return written;
         }
 
-        var members = new UnknownMembers(written);
+        var members = new UnknownMembers(written, isLeftover);
         try
         {
-            using var before = shape.Parse(Renaming.Apply(stored, shape));
+            using var before = shape.Parse(Renaming.Apply(stored, shape, isReplaced: true));
             using var after = shape.Parse(written);
-            members.Visit(before.RootElement, after.RootElement, shape);
+            members.Visit(before.RootElement, after.RootElement, shape, "");
         }
         catch (Exception invalid) when (Misfit.IsInvalidJson(invalid))
         {
@@ -52,28 +63,43 @@ internal sealed class UnknownMembers
                 .FirstOrDefault(one => FormerMember.AreAlike(one.Name, name))
                 .Value;
 
-    /// <summary>Returns the first unknown member that has a value, with its type. Otherwise null.</summary>
-    private static (string Name, Type Owner)? FindUnknown(JsonElement json, ValueShape shape)
+    private static bool IsZero(JsonElement json) =>
+        json.ValueKind switch
+        {
+            JsonValueKind.Number => json.TryGetDouble(out var number) && number == 0,
+            JsonValueKind.String => json.ValueEquals(""u8),
+            JsonValueKind.Array => json.GetArrayLength() == 0,
+            JsonValueKind.Object => json.GetPropertyCount() == 0,
+            _ => json.ValueKind != JsonValueKind.True,
+        };
+
+    /// <summary>Returns the first unknown member that only fits its own item. Otherwise null.</summary>
+    private (string Name, Type Owner)? FindUnknown(JsonElement json, ValueShape shape, string path)
     {
         if (json.ValueKind != JsonValueKind.Object || !shape.IsObject)
         {
             return shape
                 .ItemsIn(json)
-                .Select(item => FindUnknown(item.Json, item.Shape))
+                .Select(item => FindUnknown(item.Json, item.Shape, path + "[]"))
                 .FirstOrDefault(found => found is not null);
         }
 
         var own = shape.SubtypeOf(json);
         foreach (var member in json.EnumerateObject())
         {
-            if (own.IsUnknown(member.Name) && member.Value.ValueKind != JsonValueKind.Null)
+            var place = Misfit.PathOf(path, member.Name);
+            if (
+                own.IsUnknown(member.Name)
+                && !IsZero(member.Value)
+                && _isLeftover?.Invoke(place) != true
+            )
             {
                 return (member.Name, own.Contract.Type);
             }
 
             if (
                 own.Find(member.Name)?.Value is { } part
-                && FindUnknown(member.Value, part) is { } found
+                && FindUnknown(member.Value, part, place) is { } found
             )
             {
                 return found;
@@ -137,28 +163,33 @@ internal sealed class UnknownMembers
         return [.. json];
     }
 
-    private void Visit(JsonElement before, JsonElement after, ValueShape shape)
+    private void Visit(JsonElement before, JsonElement after, ValueShape shape, string path)
     {
         switch (before.ValueKind, after.ValueKind)
         {
             case (JsonValueKind.Object, JsonValueKind.Object) when shape.IsObject:
-                VisitObject(before, after, shape);
+                VisitObject(before, after, shape, path);
                 break;
             case (JsonValueKind.Object, JsonValueKind.Object) when shape.ValueOfMember is { } part:
                 var values = after.EnumerateObject().ToLookup(one => one.Name, one => one.Value);
                 foreach (var entry in before.EnumerateObject())
                 {
-                    Visit(entry.Value, values[entry.Name].LastOrDefault(), part);
+                    Visit(entry.Value, values[entry.Name].LastOrDefault(), part, path + "[]");
                 }
 
                 break;
             case (JsonValueKind.Array, JsonValueKind.Array) when shape.Item is { } item:
-                VisitList(before, after, item);
+                VisitList(before, after, item, path + "[]");
                 break;
         }
     }
 
-    private void VisitObject(JsonElement before, JsonElement after, ValueShape declared)
+    private void VisitObject(
+        JsonElement before,
+        JsonElement after,
+        ValueShape declared,
+        string path
+    )
     {
         var shape = declared.SubtypeOf(before);
         if (shape != declared.SubtypeOf(after))
@@ -171,7 +202,12 @@ internal sealed class UnknownMembers
         {
             if (shape.Find(member.Name) is { Value: { } part } known)
             {
-                Visit(member.Value, MemberOf(after, known.Name), part);
+                Visit(
+                    member.Value,
+                    MemberOf(after, known.Name),
+                    part,
+                    Misfit.PathOf(path, known.Name)
+                );
             }
             else if (shape.IsUnknown(member.Name) && !after.TryGetProperty(member.Name, out _))
             {
@@ -189,7 +225,7 @@ internal sealed class UnknownMembers
         }
     }
 
-    private void VisitList(JsonElement before, JsonElement after, ValueShape shape)
+    private void VisitList(JsonElement before, JsonElement after, ValueShape shape, string path)
     {
         if (
             before
@@ -203,7 +239,7 @@ internal sealed class UnknownMembers
         }
 
         var unmatched = new LinkedList<JsonElement>(after.EnumerateArray());
-        (string Name, Type Owner)? homeless = null;
+        var replaced = new List<JsonElement>();
         foreach (var item in before.EnumerateArray())
         {
             var match = unmatched.First;
@@ -214,16 +250,24 @@ internal sealed class UnknownMembers
 
             if (match is null)
             {
-                homeless ??= FindUnknown(item, shape);
+                replaced.Add(item);
                 continue;
             }
 
             unmatched.Remove(match);
-            Visit(item, match.Value, shape);
+            Visit(item, match.Value, shape, path);
         }
 
         // Without a new item, the others were removed instead of changed.
-        if (homeless is var (unknown, owner) && unmatched.Count > 0)
+        if (unmatched.Count == 0)
+        {
+            return;
+        }
+
+        var homeless = replaced
+            .Select(item => FindUnknown(item, shape, path))
+            .FirstOrDefault(found => found is not null);
+        if (homeless is var (unknown, owner))
         {
             var name = Misfit.Shorten(unknown);
             throw new MisfitException(
@@ -231,6 +275,11 @@ internal sealed class UnknownMembers
                     + "does not have. Add the member. To discard it, add "
                     + $"{new FormerMember(name, null)} to {owner.Name}."
             );
+        }
+
+        foreach (var (item, successor) in replaced.Zip(unmatched))
+        {
+            Visit(item, successor, shape, path);
         }
     }
 }

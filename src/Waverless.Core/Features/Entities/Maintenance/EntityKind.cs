@@ -158,7 +158,8 @@ internal sealed class EntityKind<T> : EntityKind
             {
                 Value = T.Entity.KeepUnknown(
                     entry,
-                    T.Entity.Encode(T.Entity.Decode(entry), LossPolicy.RefuseStale)
+                    T.Entity.Encode(T.Entity.Decode(entry), LossPolicy.RefuseStale),
+                    Misfit.IgnoreAll
                 ),
             };
 

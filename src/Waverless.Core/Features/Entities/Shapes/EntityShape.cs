@@ -12,6 +12,8 @@ internal sealed class EntityShape
     private readonly EntityKind _kind;
     private volatile ShapeFacts? _facts;
     private volatile bool _isRecorded;
+    private volatile bool _isDeferred;
+    private bool _isRecording;
     private int _hasSurvey;
 
     public EntityShape(ShapeRecords records, string app, EntityKind kind)
@@ -19,10 +21,10 @@ internal sealed class EntityShape
         _records = records;
         _app = app;
         _kind = kind;
-        IsLeftover = path => _facts!.IsLeftover(path);
+        IsLeftover = path => _facts?.IsLeftover(path) == true;
     }
 
-    /// <summary>Accepts the unknown members that entities had before their record.</summary>
+    /// <summary>Accepts the unknown members that entities had before their record, if it is read.</summary>
     public Predicate<string> IsLeftover { get; }
 
     private KvKey Key => ShapeRecords.KeyOfEntities(_app, _kind.Pattern.Text);
@@ -31,31 +33,38 @@ internal sealed class EntityShape
     public bool IsChecked(bool isWrite) => isWrite ? _isRecorded : _facts is not null;
 
     /// <summary>Compares the type, and records its members. A read does not wait for that commit.</summary>
+    /// <remarks>While the metadata is unavailable, each use repeats the attempt in the background.</remarks>
     /// <exception cref="MisfitException">The type has an undeclared change.</exception>
-    /// <exception cref="StorageException">The record is unavailable.</exception>
     public async Task CheckAsync(bool isWrite)
     {
-        if (isWrite)
+        if (_isDeferred)
         {
-            await RecordAsync();
+            StartRecording();
             return;
         }
 
-        _facts = Accept(await _records.ReadAsync(Key));
-        _records.Tasks.Start(async () =>
+        try
         {
-            try
+            if (isWrite)
             {
                 await RecordAsync();
+                return;
             }
-            catch (Exception failure) when (failure is StorageException or MisfitException)
-            {
-                // The first write repeats the attempt, and reports its failure.
-            }
-        });
+
+            _facts = Accept(await _records.ReadAsync(Key));
+            StartRecording();
+        }
+        catch (StorageException)
+        {
+            // Each value is still checked, and a save keeps unknown members.
+            _isDeferred = true;
+        }
     }
 
-    private async Task RecordAsync()
+    /// <summary>Compares the type, and records its members.</summary>
+    /// <exception cref="MisfitException">The type has an undeclared change.</exception>
+    /// <exception cref="StorageException">The record is unavailable.</exception>
+    public async Task RecordAsync()
     {
         var facts = await _records.ChangeAsync(Key, Accept);
         _facts = facts;
@@ -64,6 +73,36 @@ internal sealed class EntityShape
         {
             _records.Tasks.Start(SurveyAsync);
         }
+    }
+
+    private void StartRecording()
+    {
+        if (Interlocked.Exchange(ref _isRecording, true))
+        {
+            return;
+        }
+
+        _records.Tasks.Start(async () =>
+        {
+            try
+            {
+                await RecordAsync();
+            }
+            catch (MisfitException)
+            {
+                // The next use repeats the comparison, and reports its failure.
+                _facts = null;
+                _isDeferred = false;
+            }
+            catch (StorageException)
+            {
+                // A later use repeats the attempt.
+            }
+            finally
+            {
+                Volatile.Write(ref _isRecording, false);
+            }
+        });
     }
 
     private ShapeFacts Accept(ShapeFacts facts)

@@ -102,7 +102,8 @@ internal static partial class Log
         1141,
         LogLevel.Warning,
         "Stored entities of {Entity} in app {App} have members that the type lacks: {Members}. Saving keeps "
-            + "them. Declare each renamed or retired member with [FormerMember]."
+            + "them. Retire each member with [FormerMember]. Declare a rename only if no entity was saved "
+            + "since the rename, because an entity with two values for one member cannot be read."
     )]
     public static partial void LeftoversFound(
         ILogger logger,

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Waverless.Serialization;
@@ -7,11 +8,14 @@ namespace Waverless.Entities.Shapes;
 
 /// <summary>The members and enum numbers that the versions of a program have used. Immutable.</summary>
 /// <remarks>
-/// A record only grows, so that every version that was accepted once is accepted after a rollback. It is
-/// stored as text, with one fact per line and a tab between the fields. Readers keep unknown kinds.
+/// Members and numbers are never removed, so that a version that was accepted once is accepted after a
+/// rollback. The text has one fact per line and a tab between the fields. Readers keep unknown kinds.
 /// </remarks>
 internal sealed class ShapeFacts(ImmutableHashSet<ShapeFact> all)
 {
+    /// <summary>Types that refer to each other can be reached by very many paths.</summary>
+    private const int PathsPerTypeMax = 16;
+
     public static ShapeFacts Empty { get; } = new([]);
 
     /// <summary>Whether the entities from before the record have been searched for unknown members.</summary>
@@ -60,48 +64,65 @@ internal sealed class ShapeFacts(ImmutableHashSet<ShapeFact> all)
     /// <exception cref="MisfitException">The type has an undeclared change.</exception>
     public ShapeFacts Accept(string root, ValueShape? shape, bool hasMembers)
     {
-        var found = new List<ShapeFact>();
-        var visited = new HashSet<ValueShape>();
-        var open = new Queue<(string[] Paths, ValueShape? Shape)>([([root], shape)]);
+        var facts = all.ToBuilder();
+        var visits = new Dictionary<ValueShape, int>();
+        var open = new Queue<(string[] Paths, ValueShape? Shape, ValueShape[] Owners)>();
+        open.Enqueue(([root], shape, []));
         while (open.TryDequeue(out var next))
         {
             // The first path is the current one. The others have former names.
-            var (paths, part) = next;
-            if (part is { Contract.Type.IsEnum: true })
+            var (paths, part, above) = next;
+            if (part is null || Array.IndexOf(above, part) >= 0)
             {
-                found.AddRange(AcceptEnum(paths, part));
+                continue;
             }
-            else if (part?.Item is { } item && (item.Item is null || visited.Add(part)))
+
+            ValueShape[] owners = [.. above, part];
+            if (part.Contract.Type.IsEnum)
             {
-                open.Enqueue((Append(paths, ["[]"]), item));
+                facts.UnionWith(AcceptEnum(paths, part));
             }
-            else if (part is { IsObject: true } && visited.Add(part))
+            else if (!part.IsObject)
             {
-                found.AddRange(
-                    hasMembers ? AcceptMembers(paths, part, shape!.Contract.Type.Name) : []
-                );
+                open.Enqueue((Append(paths, ["[]"]), part.Item, owners));
+            }
+            else if (visits.GetValueOrDefault(part) is < PathsPerTypeMax and var count)
+            {
+                visits[part] = count + 1;
+                if (hasMembers)
+                {
+                    AcceptMembers(facts, paths, part, shape!.Contract.Type.Name);
+                }
+
                 foreach (
                     var member in part.Members.Where(one =>
                         one.Value is not null && !HasConverter(one)
                     )
                 )
                 {
-                    open.Enqueue(
-                        (
-                            Append(paths, NamesOf(member, part).Select(name => $".{name}")),
-                            member.Value
-                        )
-                    );
+                    var steps = NamesOf(member, part).Select(name => $".{name}");
+                    open.Enqueue((Append(paths, steps), member.Value, owners));
                 }
 
                 foreach (var (text, subtype) in part.Subtypes)
                 {
-                    open.Enqueue((Append(paths, [$"<{text}>"]), subtype));
+                    open.Enqueue((Append(paths, [$"<{text}>"]), subtype, owners));
                 }
             }
         }
 
-        return With(found);
+        return facts.SetEquals(all) ? this : new(facts.ToImmutable());
+    }
+
+    /// <summary>Returns whether a member of an enum only combines other flags, like <c>All</c>.</summary>
+    private static bool IsCombination(ShapeFact member, List<ShapeFact> members)
+    {
+        var bits = BitsOf(member);
+        var parts = members.Select(BitsOf).Where(one => one != bits && (one & bits) == one);
+        return bits != 0 && parts.Aggregate(Int128.Zero, (sum, one) => sum | one) == bits;
+
+        static Int128 BitsOf(ShapeFact fact) =>
+            Int128.Parse(fact.Value, CultureInfo.InvariantCulture);
     }
 
     private static bool HasConverter(ShapeMember member) =>
@@ -127,9 +148,14 @@ internal sealed class ShapeFacts(ImmutableHashSet<ShapeFact> all)
                 .OrderBy(fact => fact.Name, StringComparer.Ordinal),
         ];
 
-    /// <summary>Refuses an added member together with a removed one, which can be a renamed member.</summary>
+    /// <summary>Refuses a version that adds a member and removes another, which can be a rename.</summary>
     /// <remarks>Skips types with other names, because they can read a part of the entity.</remarks>
-    private IEnumerable<ShapeFact> AcceptMembers(string[] paths, ValueShape shape, string entity)
+    private void AcceptMembers(
+        ImmutableHashSet<ShapeFact>.Builder facts,
+        string[] paths,
+        ValueShape shape,
+        string entity
+    )
     {
         var recorded = At(ShapeFact.Member, paths).FindAll(fact => fact.Value == entity);
         var own = Array.FindAll(shape.Members, one => one.IsStored);
@@ -139,10 +165,11 @@ internal sealed class ShapeFacts(ImmutableHashSet<ShapeFact> all)
                 !NamesOf(one, shape)
                     .Any(name => recorded.Exists(fact => FormerMember.AreAlike(fact.Name, name)))
         );
-        var removed = recorded.Find(fact =>
+        var lacking = recorded.FindAll(fact =>
             shape.IsUnknown(fact.Name)
             && !Array.Exists(shape.Members, one => FormerMember.AreAlike(one.Name, fact.Name))
         );
+        var removed = lacking.Find(fact => !all.Contains(fact.AsRemoved()));
         if (added is not null && removed is not null)
         {
             throw new MisfitException(
@@ -153,7 +180,11 @@ internal sealed class ShapeFacts(ImmutableHashSet<ShapeFact> all)
             );
         }
 
-        return own.Select(one => new ShapeFact(ShapeFact.Member, paths[0], one.Name, entity));
+        facts.UnionWith(
+            own.Select(one => new ShapeFact(ShapeFact.Member, paths[0], one.Name, entity))
+        );
+        facts.ExceptWith(recorded.Select(fact => fact.AsRemoved()));
+        facts.UnionWith(lacking.Select(fact => fact.AsRemoved()));
     }
 
     /// <summary>Refuses a name with another number, and a number with another name.</summary>
@@ -169,6 +200,12 @@ internal sealed class ShapeFacts(ImmutableHashSet<ShapeFact> all)
             ))
             .ToList();
         own = own is [var sample, ..] && IsWrittenAsNumber(shape, sample.Name) ? own : [];
+        if (type.IsDefined(typeof(FlagsAttribute), inherit: false))
+        {
+            var members = own;
+            own = members.FindAll(one => !IsCombination(one, members));
+        }
+
         var recorded = At(ShapeFact.Number, paths);
         foreach (var fact in own.Where(one => !recorded.Exists(known => IsSame(known, one))))
         {
@@ -182,7 +219,8 @@ internal sealed class ShapeFacts(ImmutableHashSet<ShapeFact> all)
                 throw new MisfitException(
                     $"{type.Name}.{fact.Name} has the number {fact.Value}, but is stored as "
                         + $"{moved.Value}. Write '{fact.Name} = {moved.Value}', and give new members unused "
-                        + "numbers."
+                        + $"numbers. If no stored value means {fact.Name}, add "
+                        + $"{new FormerMember(fact.Name, null)} to the enum."
                 );
             }
         }
@@ -202,8 +240,9 @@ internal sealed class ShapeFacts(ImmutableHashSet<ShapeFact> all)
 
         return own;
 
-        string CurrentName(ShapeFact known) =>
-            FormerMember.Find(shape.Former, known.Name)?.Current ?? known.Name;
+        // Null for a retired member.
+        string? CurrentName(ShapeFact known) =>
+            FormerMember.Find(shape.Former, known.Name) is { } former ? former.Current : known.Name;
 
         bool IsDeclared(ShapeFact known) =>
             FormerMember.Find(shape.Former, known.Name) is not null
@@ -236,6 +275,9 @@ internal sealed record ShapeFact(string Kind, string Path, string Name, string V
             return path[path.IndexOfAny(['.', '['])..].TrimStart('.');
         }
     }
+
+    /// <summary>Returns the fact that the version that was accepted last lacks this member.</summary>
+    public ShapeFact AsRemoved() => this with { Kind = "removed" };
 
     public static ShapeFact OfLeftover(string path) => new("leftover", Normalize(path), "", "");
 

@@ -31,6 +31,8 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
     // The entity that is replaced. Null if it is absent or cached, and so has no unknown members.
     private KvEntry? _replaced;
 
+    private Predicate<string>? _isLeftover;
+
     // The additional condition for replacing an unreadable entity. Null for other entities.
     private (KvKey Key, ulong? Revision)? _guard;
 
@@ -67,7 +69,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
             return CommitResult.Committed(default);
         }
 
-        await source.CheckAsync<T>(isWrite: value is not null, key);
+        _isLeftover = await source.CheckAsync<T>(isWrite: value is not null, key);
         while (true)
         {
             var store = await source.LocateAsync(key);
@@ -98,7 +100,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
 
     private async ValueTask<CommitResult> ModifyAsync(Func<T, T> change)
     {
-        var isLeftover = await source.CheckAsync<T>(isWrite: true, key);
+        _isLeftover = await source.CheckAsync<T>(isWrite: true, key);
         while (true)
         {
             var store = await source.LocateAsync(key);
@@ -111,7 +113,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
             _isUpdate = true;
             _keptDeadlineMs = entry.DeadlineMs;
             _replaced = entry;
-            var old = T.Entity.Read(entry, isLeftover);
+            var old = T.Entity.Read(entry, _isLeftover);
             var entries = await EntityWrite.FindEntriesAsync(store, state, entry, old);
             var described = new StoredEntity(T.Entity, entry.Number, entries);
             var result = await CommitAsync(store, state, described, change(old));
@@ -194,7 +196,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
         }
 
         var own = T.Entity.Encode(value, LossPolicy.RefuseStale);
-        var json = _replaced is { } stored ? T.Entity.KeepUnknown(stored, own) : own;
+        var json = _replaced is { } stored ? T.Entity.KeepUnknown(stored, own, _isLeftover) : own;
         var first = _batch.Commit.OperationCount;
         var expiry = new EntityExpiry(Lifetime, _keptDeadlineMs);
         expiry.Set(_batch, key, json);

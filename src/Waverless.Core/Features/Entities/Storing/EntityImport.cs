@@ -15,11 +15,12 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
     private readonly IEntitySource _entities = HostEntityStore.For<T>(store, ct);
     private readonly List<Pending> _pending = [];
     private KvBatch? _spare;
+    private Predicate<string>? _isLeftover;
     private long _bytes;
 
     public async ValueTask<long> RunAsync(IAsyncEnumerable<T> entities)
     {
-        await _entities.CheckAsync<T>(isWrite: true);
+        _isLeftover = await _entities.CheckAsync<T>(isWrite: true);
         var count = 0L;
         await foreach (var entity in entities.WithCancellation(ct))
         {
@@ -161,7 +162,7 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
 
             var first = batch.Commit.OperationCount;
             var json = old is { } replaced
-                ? T.Entity.KeepUnknown(replaced, entity.Json)
+                ? T.Entity.KeepUnknown(replaced, entity.Json, _isLeftover)
                 : entity.Json;
             var expiry = new EntityExpiry(lifetime);
             expiry.Set(batch, entity.Key, json);

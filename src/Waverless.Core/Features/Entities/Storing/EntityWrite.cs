@@ -1,4 +1,5 @@
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Entities.Storing;
 
@@ -60,7 +61,15 @@ internal static class EntityWrite
             }
         }
 
-        return new ReplacedEntries(await FindEntriesAsync<T>(store, state, entry, entity));
+        try
+        {
+            return new ReplacedEntries(await FindEntriesAsync<T>(store, state, entry, entity));
+        }
+        catch (MisfitException)
+        {
+            // A former and a current name have different values, and either can be in an index.
+            return await ScanEntriesAsync<T>(store, entry.Key);
+        }
     }
 
     /// <summary>Returns the keys of the index entries that a stored entity has.</summary>

@@ -231,7 +231,11 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration)
         }
 
         _converted++;
-        var json = T.Entity.KeepUnknown(entry, T.Entity.Encode(entity, LossPolicy.RefuseStale));
+        var json = T.Entity.KeepUnknown(
+            entry,
+            T.Entity.Encode(entity, LossPolicy.RefuseStale),
+            IsLeftover
+        );
         var first = _batch.Commit.OperationCount;
         Set(entry.Key, json, entry.DeadlineMs);
         var after = T.Entity.IndexKeysOf(entity, entry.Key);

@@ -8,14 +8,22 @@ internal sealed class Renaming
 {
     private readonly List<(int Start, int Length, byte[] Name)> _edits = [];
     private readonly byte[] _json;
+    private readonly bool _isReplaced;
 
-    private Renaming(byte[] json) => _json = json;
+    private Renaming(byte[] json, bool isReplaced)
+    {
+        _json = json;
+        _isReplaced = isReplaced;
+    }
 
     /// <summary>Returns the JSON with the current names. Invalid JSON stays unchanged.</summary>
+    /// <param name="json">The JSON.</param>
+    /// <param name="shape">Shape of the type that reads the JSON.</param>
+    /// <param name="isReplaced">Whether a save overwrites the values, so that they can differ.</param>
     /// <exception cref="MisfitException">A former and a current name have different values.</exception>
-    public static byte[] Apply(ReadOnlySpan<byte> json, ValueShape shape)
+    public static byte[] Apply(ReadOnlySpan<byte> json, ValueShape shape, bool isReplaced = false)
     {
-        var renaming = new Renaming(json.ToArray());
+        var renaming = new Renaming(json.ToArray(), isReplaced);
         try
         {
             using var document = shape.Parse(renaming._json);
@@ -90,7 +98,7 @@ internal sealed class Renaming
             var given = Choose([.. names], shape);
             if (shape.Find(given.Name) is null)
             {
-                // The other values are equal or null. Under the former name, the serializer skips them.
+                // Under the former name, the serializer skips the other values.
                 var former = JsonMarshal.GetRawUtf8PropertyName(given);
                 Replace(former, member.Utf8Name);
                 foreach (var other in names.Where(one => shape.Find(one.Name) is not null))
@@ -107,7 +115,7 @@ internal sealed class Renaming
     }
 
     /// <summary>Returns the property that has the value of a member.</summary>
-    private static JsonProperty Choose(List<JsonProperty> names, ValueShape shape)
+    private JsonProperty Choose(List<JsonProperty> names, ValueShape shape)
     {
         if (names.TrueForAll(one => shape.Find(one.Name) is not null))
         {
@@ -117,11 +125,11 @@ internal sealed class Renaming
         var values = names.FindAll(one => one.Value.ValueKind != JsonValueKind.Null);
         var chosen = values is [] ? names[0] : values[0];
         var other = values.FindIndex(one => !JsonElement.DeepEquals(one.Value, chosen.Value));
-        return other < 0
+        return other < 0 || _isReplaced
             ? chosen
             : throw new MisfitException(
                 $"The JSON has different values for '{chosen.Name}' and '{values[other].Name}', which are "
-                    + $"names of the same member of {shape.Contract.Type.Name}. Remove one of them."
+                    + $"names of the same member of {shape.Contract.Type.Name}. Store the correct value."
             );
     }
 }

@@ -172,9 +172,10 @@ internal sealed class ValueShape
     {
         foreach (var former in Former)
         {
+            // An enum can retire the former numbers of a member that it still has.
             var isCurrent = IsObject
                 ? Find(former.Name) is not null
-                : Enum.IsDefined(Contract.Type, former.Name);
+                : former.Current is not null && Enum.IsDefined(Contract.Type, former.Name);
             var hasSuccessor =
                 former.Current is not { } current
                 || (
