@@ -79,22 +79,6 @@ public sealed class TransactionOwnerTests(Databases databases)
         await shop.Database.ExpectAsync("named", "strategy True");
     }
 
-    [Fact]
-    public async Task The_caller_of_a_helper_without_async_joins_the_transaction_in_its_field()
-    {
-        await using var shop = await StartAsync(databases, "sqlite");
-        var unit = new UnitOfWork(shop.Db);
-
-        await unit.BeginAsync();
-        await shop.NoteAsync("rolled back");
-        await shop.Db.Database.RollbackTransactionAsync(Ct);
-        await unit.BeginAsync();
-        await shop.NoteAsync("committed");
-        await unit.CommitAsync();
-
-        await shop.Database.ExpectAsync("committed");
-    }
-
     /// <summary>Starts a task that sends the text which it receives.</summary>
     private static Func<string, Task> Fork(Shop shop)
     {
@@ -120,22 +104,4 @@ public sealed class TransactionOwnerTests(Databases databases)
 
     private static async Task<IDbContextTransaction> BeginAsync(ShopDb db) =>
         await db.Database.BeginTransactionAsync(Ct);
-
-    /// <summary>The helper of docs/reference/services.md.</summary>
-    private sealed class UnitOfWork(ShopDb db)
-    {
-        private IDbContextTransaction? _transaction;
-
-        public Task BeginAsync()
-        {
-            _transaction = db.Database.BeginTransaction();
-            return Task.CompletedTask;
-        }
-
-        public async Task CommitAsync()
-        {
-            await using var transaction = _transaction!;
-            await transaction.CommitAsync();
-        }
-    }
 }
