@@ -21,10 +21,13 @@ internal enum Conduct
     /// <summary>Waits until its token is cancelled.</summary>
     Hangs,
 
-    /// <summary>Ignores its token, and returns after its timeout.</summary>
+    /// <summary>Returns without an error when its token is cancelled.</summary>
+    StopsEarly,
+
+    /// <summary>Takes no token, and returns after its timeout.</summary>
     ReturnsLate,
 
-    /// <summary>Ignores its token until the outage ends.</summary>
+    /// <summary>Takes no token, and returns when the outage ends.</summary>
     Blocks,
 
     /// <summary>Asks for a later retry until the outage ends.</summary>
@@ -74,7 +77,7 @@ internal sealed class BadDayApp(ClusterSim sim)
             async context =>
             {
                 var order = Encoding.UTF8.GetString(context.Payload.Bytes);
-                var key = $"done_{await ActAsync(node, order, context.CancellationToken)}";
+                var key = $"done_{await ActAsync(node, order, () => context.CancellationToken)}";
                 await context.SetTextAsync(key, $"{await context.GetTextAsync(key)}x");
                 return InvocationResult.Completed();
             },
@@ -106,10 +109,10 @@ internal sealed class BadDayApp(ClusterSim sim)
             Exit(node);
         }
 
-        await flow.Step("act", ct => ActAsync(node, order, ct));
+        await flow.Step("act", ct => ActAsync(node, order, () => ct));
     }
 
-    private async Task<int> ActAsync(ClusterSimNode node, string order, CancellationToken ct)
+    private async Task<int> ActAsync(ClusterSimNode node, string order, Func<CancellationToken> token)
     {
         var words = order.Split(' ');
         var number = int.Parse(words[1]);
@@ -123,7 +126,14 @@ internal sealed class BadDayApp(ClusterSim sim)
                 GC.KeepAlive(new byte[int.MaxValue]);
                 break;
             case Conduct.Hangs:
-                await new TaskCompletionSource().Task.OrCancelledAsync(ct);
+                await new TaskCompletionSource().Task.OrCancelledAsync(token());
+                break;
+            case Conduct.StopsEarly:
+                while (!token().IsCancellationRequested)
+                {
+                    await sim.Loop.DelayAsync(0.3);
+                }
+
                 break;
             case Conduct.ReturnsLate:
                 await sim.Loop.DelayAsync(2 * Timeout);
