@@ -298,6 +298,7 @@ internal sealed class CallRequests(
             request.IdempotencyKey,
             request.ToContext(),
             null,
+            showsCommit: true,
             ct
         );
     }

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Waverless.Apps;
 using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Invocations;
@@ -191,6 +192,34 @@ public sealed class ErrorStatusTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("relay")]
+    [InlineData("immediate_relay")]
+    public async Task A_caller_does_not_inherit_the_commit_of_the_response_that_it_returns(string relay)
+    {
+        var answers = Answers();
+        foreach (var answer in answers)
+        {
+            await Host.Store("app").EnqueueTextAsync(relay, $"{answer}");
+        }
+
+        var dead = await SettleAsync();
+
+        Assert.Equal(answers.Where(one => one.Status >= 400).Select(one => $"{one}").Order(), dead.Order());
+    }
+
+    [Fact]
+    public async Task A_conflict_of_a_caller_repeats_no_call_that_has_responded()
+    {
+        foreach (var answer in Answers())
+        {
+            await Host.Store("app").EnqueueTextAsync("conflicting", $"{answer}");
+            await SettleAsync();
+
+            Assert.Equal((answer, 2, 1), (answer, _runs[$"caller {answer}"], _runs[$"{answer}"]));
+        }
+    }
+
     [Fact]
     public async Task The_error_of_an_event_quotes_its_response_unless_that_can_be_sensitive()
     {
@@ -255,6 +284,9 @@ public sealed class ErrorStatusTests : IAsyncLifetime
                 },
                 Declare
             )
+            .AddFunction("app/relay", RelayAsync, Declare)
+            .AddFunction("app/immediate_relay", RelayAsync, f => Declare(f.Commit(CommitMode.Immediate)))
+            .AddFunction("app/conflicting", ConflictOnceAsync, f => Declare(f.Reads("k_{}")))
             .AddFunction(
                 "app/secret",
                 () => FunctionResponse.Text("""{"pin":7}""", 404),
@@ -279,6 +311,29 @@ public sealed class ErrorStatusTests : IAsyncLifetime
                     }
                 }
             );
+    }
+
+    private static async Task<InvocationResult> RelayAsync(string text, FunctionContext context) =>
+        await context.CallAsync(new("app", "answer"), Payload.FromText(text));
+
+    private async Task ConflictOnceAsync(string text, FunctionContext context)
+    {
+        var runs = _runs.AddOrUpdate($"caller {text}", 1, (_, count) => count + 1);
+        var before = await context.GetTextAsync("k_shared");
+        await RelayAsync(text, context);
+        if (runs == 1)
+        {
+            // Without the flow of this run, the write is that of other host code.
+            Task writing;
+            using (ExecutionContext.SuppressFlow())
+            {
+                writing = Task.Run(async () => await Host.Store("app").SetTextAsync("k_shared", text));
+            }
+
+            await writing;
+        }
+
+        await context.SetTextAsync("k_shared", $"{before?.Length}");
     }
 
     private async Task<Answer> WorkAsync(FunctionContext context)

@@ -31,6 +31,10 @@ internal sealed class NestedCalls(
     /// <summary>
     /// Calls a function on behalf of another function, which waits for the response.
     /// </summary>
+    /// <remarks>
+    /// The caller can return the response as its own, which must not declare the caller's commit. Only
+    /// code of the node sets <c>showsCommit</c>, to find out whether the called function has committed.
+    /// </remarks>
     public async ValueTask<InvocationResult> CallAsync(
         Caller caller,
         FunctionAddress callee,
@@ -38,6 +42,7 @@ internal sealed class NestedCalls(
         string? receiptKey,
         WorkContext context,
         ResultSlot? slot,
+        bool showsCommit,
         CancellationToken ct
     )
     {
@@ -136,13 +141,14 @@ internal sealed class NestedCalls(
                 forwarded = await ForwardNestedAsync(place, function!, caller, request, ct);
                 if (forwarded.Result is { } answered)
                 {
-                    return answered;
+                    return showsCommit ? answered : answered.WithoutCommit();
                 }
             }
 
-            return forwarded.Resolve(
+            var result = forwarded.Resolve(
                 await CallLocalAsync(caller, function!, payload, receiptKey, context, slot, ct)
             );
+            return showsCommit ? result : result.WithoutCommit();
         }
         finally
         {

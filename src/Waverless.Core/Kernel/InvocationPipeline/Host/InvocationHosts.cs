@@ -65,6 +65,7 @@ internal sealed class InvocationHosts(
                 receiptKey,
                 run.Outgoing(),
                 null,
+                showsCommit: false,
                 ct
             );
         }

@@ -58,7 +58,7 @@ internal sealed class CallRecorder(
             run.Hold(known.Result?.Body.Length ?? 0);
             if (known.Result is { } response)
             {
-                return response;
+                return response.WithoutCommit();
             }
 
             throw new InvocationRefusedException(
@@ -89,6 +89,7 @@ internal sealed class CallRecorder(
                 receiptKey,
                 context,
                 slot,
+                showsCommit: true,
                 ct
             );
         }
@@ -97,9 +98,14 @@ internal sealed class CallRecorder(
             holds?.CountCall(-1);
         }
 
-        // A call that has committed nothing is made again.
-        if (result is { IsCompleted: true, IsServerError: false })
+        if (result.IsCompleted)
         {
+            // A server error stays in memory: the next attempt calls again, but a conflict repeats no call.
+            if (result.IsServerError && slot is { IsRecorded: false })
+            {
+                slot = null;
+            }
+
             var call = RecordedCall.Of(hash, result, StoredResults.RoomAfter(log.ResultBytes));
             log.Record(ordinal, slot is null ? call : call with { DeadlineMs = slot.DeadlineMs });
             if (slot is { IsRecorded: false })
@@ -110,7 +116,7 @@ internal sealed class CallRecorder(
             run.Hold(call.Result?.Body.Length ?? 0);
         }
 
-        return result;
+        return result.WithoutCommit();
     }
 
     private ResultSlot SlotOf(int ordinal, byte[] hash, TimeProvider time)

@@ -75,6 +75,10 @@ public readonly record struct InvocationResult(
     /// <summary>Whether the response has a status from 500, and does not declare a commit.</summary>
     internal bool IsServerError => IsCompleted && Head is { Status: >= 500, Commits: false };
 
+    /// <summary>Returns a called function's response without the declaration of its own commit.</summary>
+    internal InvocationResult WithoutCommit() =>
+        Head is { Commits: true } head ? this with { Head = head.WithoutCommit() } : this;
+
     /// <summary>Whether the function has failed, but has written its own error response.</summary>
     internal bool HasErrorPage => Status == InvocationStatus.Failed && HttpStatus == 500;
 

@@ -60,6 +60,13 @@ internal sealed record ResponseHead(
     public ResponseHead WithCommit() =>
         Commits ? this : this with { Headers = Headers.Add(new(CommitHeader, "true")) };
 
+    /// <summary>Returns a copy whose status decides about the commit.</summary>
+    public ResponseHead WithoutCommit() =>
+        this with
+        {
+            Headers = Headers.RemoveAll(static header => IsCommitHeader(header.Key)),
+        };
+
     /// <summary>Returns a copy that names the sensitive fields of the body.</summary>
     public ResponseHead WithSensitive(IEnumerable<string> names) =>
         this with
