@@ -34,13 +34,13 @@ public sealed class ReusedKeyTests : IAsyncLifetime
                         $"{app}/send",
                         async (string text, FunctionContext context) =>
                             await context.EnqueueTextAsync("app/note", text, KeyOf(text)),
-                        f => f.Rpc().Sends("app/note")
+                        f => f.Rpc().OnMessage().Sends("app/note")
                     )
                     .AddFunction(
                         $"{app}/start",
                         async (string text, FunctionContext context) =>
                             await context.StartWorkflowAsync("app/flow", text, IdOf(text)),
-                        f => f.Rpc().Sends("app/flow")
+                        f => f.Rpc().OnMessage().Sends("app/flow")
                     );
             }
         });
@@ -124,6 +124,20 @@ public sealed class ReusedKeyTests : IAsyncLifetime
         );
         Assert.Equal(expected, _ran.Concat(await LettersAsync()).Order());
         Assert.Equal("abcd", string.Concat(_ran.Select(text => text[0]).Order()));
+    }
+
+    [Theory]
+    [InlineData("send")]
+    [InlineData("start")]
+    public async Task An_event_that_reuses_a_key_is_not_retried(string function)
+    {
+        await _host.Store("app").EnqueueTextAsync(function, "a1");
+        await _host.RunUntilIdleAsync();
+
+        await _host.Store("app").EnqueueTextAsync(function, "a2");
+
+        Assert.Equal(["a2"], await LettersAsync());
+        Assert.Equal(2, _host.Invocations.Of($"app/{function}").Count);
     }
 
     [Fact]
