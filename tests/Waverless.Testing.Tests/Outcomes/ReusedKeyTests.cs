@@ -140,6 +140,52 @@ public sealed class ReusedKeyTests : IAsyncLifetime
         Assert.Equal(2, _host.Invocations.Of($"app/{function}").Count);
     }
 
+    [Theory]
+    [InlineData("app")]
+    [InlineData("other")]
+    public async Task A_repetition_can_have_added_members_that_are_empty(string app)
+    {
+        var store = _host.Store(app);
+        async Task<bool> TryAsync(string key, string json)
+        {
+            var batch = new KvBatch().Enqueue("app/note", Encoding.UTF8.GetBytes(json), KeyOf(key));
+            var result = await store.CommitAsync(batch);
+            await _host.RunUntilIdleAsync();
+            return result.IsCommitted;
+        }
+
+        var keys = new Queue<char>("abcdefghijklmnopqrstuvwxyz");
+        foreach (var empty in new[] { "null", "false", "0", "\"\"", "[]" })
+        {
+            // Each # or % is a place at which a later version can add a member.
+            const string Form = """{#"id":1,#"old":null,"lines":[{"n":0%},{"n":2%}]}""";
+            string Write(string first, string last) => Form.Replace("#\"id", first + "\"id").Replace("#", first.Replace("new", "mid")).Replace("%", last);
+            var key = $"{keys.Dequeue()}";
+
+            Assert.True(await TryAsync(key, Write("", "")));
+            Assert.True(await TryAsync(key, Write($"\"new\":{empty},", "")));
+            Assert.True(await TryAsync(key, Write("", $",\"old\":{empty}")));
+            Assert.True(await TryAsync(key, Write($"\"new\":{empty},", $",\"old\":{empty}")));
+            Assert.False(await TryAsync(key, Write("\"new\":1,", "")));
+            Assert.False(await TryAsync(key, Write("", "").Replace("old", "other")));
+        }
+
+        Assert.Empty(await LettersAsync());
+        Assert.Equal(5, _ran.Count);
+    }
+
+    [Fact]
+    public async Task A_repeated_start_can_have_an_added_member_that_is_empty()
+    {
+        await _host.Flow.PauseAsync(FlowTarget.ForFunction("app/flow"));
+        await Workflows.StartAsync("app/flow", new { Id = 7 }, IdOf("a"));
+
+        await Workflows.StartAsync("app/flow", new { Id = 7, IsGift = false }, IdOf("a"));
+        await Assert.ThrowsAsync<KvWriteException>(async () =>
+            await Workflows.StartAsync("app/flow", new { Id = 7, IsGift = true }, IdOf("a"))
+        );
+    }
+
     [Fact]
     public async Task A_batch_with_two_payloads_for_one_key_has_no_effect()
     {

@@ -26,7 +26,7 @@ internal static class MessageFingerprint
     /// <param name="earlier">Stored hash of the earlier payload.</param>
     public static bool Matches(Message message, ReadOnlySpan<byte> earlier) =>
         message.Principal is null
-            ? Of(message).AsSpan().SequenceEqual(earlier)
+            ? RepeatedPayloads.Matches(message.Payload, earlier)
             : PayloadFingerprint
                 .Of(RequestInput.IdentityOf(message.Flags, message.Payload))
                 .With(message.RequestLine)

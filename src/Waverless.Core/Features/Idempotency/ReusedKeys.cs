@@ -32,9 +32,8 @@ internal sealed class ReusedKeys(CommitPipeline commits, FormerRecords former, T
                 continue;
             }
 
-            var own = MessageFingerprint.Of(message);
-            sent.TryAdd(place, stored ?? own);
-            if (sent[place].Span.SequenceEqual(own))
+            var isFirst = sent.TryAdd(place, stored ?? MessageFingerprint.Of(message)) && stored is null;
+            if (isFirst || MessageFingerprint.Matches(message, sent[place].Span))
             {
                 checkedMessages.Add(message);
                 continue;

@@ -19,11 +19,13 @@ internal static class ReusedIds
     }
 
     /// <summary>Returns the payload of a start's marker, which has the hash in place of the input.</summary>
-    public static byte[] ToMarker(ReadOnlyMemory<byte> input)
+    public static byte[] ToMarker(ReadOnlyMemory<byte> input) => ToBytes(HashOf(input));
+
+    private static byte[] ToBytes(ulong hash)
     {
-        var payload = new byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64LittleEndian(payload, HashOf(input));
-        return payload;
+        var bytes = new byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes, hash);
+        return bytes;
     }
 
     /// <summary>Returns null for the marker of a release before 2.0.0.</summary>
@@ -32,7 +34,7 @@ internal static class ReusedIds
 
     /// <summary>Returns the error for a start with another input than that of a run, or null.</summary>
     public static string? Find(Workflow run, ReadOnlyMemory<byte> input) =>
-        run.InputHash is { } first && first != HashOf(input)
+        run.InputHash is { } first && !RepeatedPayloads.Matches(input, ToBytes(first))
             ? $"The workflow '{run.Id}' of '{run.Function}' was already started with another input. Use "
                 + "another id for other work, or TryStartAsync if the first start is to win."
             : null;

@@ -1,4 +1,5 @@
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Events;
 
@@ -35,6 +36,7 @@ internal static class SkippedEvents
                 || first.Value.Length != once.Fingerprint.Length + EventOnce.IdentityBytes
                 || first.Value.Span.StartsWith(once.Fingerprint.Span)
                 || EventRecord.Decode(record) is not { } message
+                || RepeatedPayloads.Matches(message.Payload, first.Value.Span[..once.Fingerprint.Length])
             )
             {
                 return;
