@@ -117,6 +117,46 @@ public sealed class MessageOnceTests
         });
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    [ExpectsLog(Faults.Store, LogId.DeadLetter)]
+    public void A_crash_during_the_delivery_loses_no_message_with_a_reused_key(int commits)
+    {
+        AddApps();
+
+        _sim.Run(async () =>
+        {
+            var node = await _sim.BootAsync();
+            var commit = new Commit();
+            foreach (var payload in new[] { "1"u8.ToArray(), "2"u8.ToArray() })
+            {
+                commit.AddEventOnce(
+                    new("idempotency/m/work/k"u8.ToArray(), 60_000, payload),
+                    new PartitionId("other", 0),
+                    "work"u8,
+                    EventState.Ready,
+                    0,
+                    EventPosition.NormalPriority,
+                    new EventRecord { Kind = EventKind.Message, Payload = payload }
+                );
+            }
+
+            node.Engine.CrashAfter = (_, _) => --commits == 0;
+            _ = node.Node.Commits.CommitQuietlyAsync(new("app", 0), commit, default).AsTask();
+            await _sim.DelayAsync(1_000);
+            node.Crash();
+            node = await _sim.BootAsync();
+            await _sim.DelayAsync(1_000);
+
+            var letters = (await node.Node.DeadLetters.ListAsync(new())).Letters;
+            Assert.NotEmpty(letters);
+            Assert.All(letters, letter => Assert.Equal("2"u8, letter.Record.Payload.Span));
+        });
+    }
+
     [Fact]
     public void A_cascade_ends_though_a_message_was_dropped_at_its_target()
     {

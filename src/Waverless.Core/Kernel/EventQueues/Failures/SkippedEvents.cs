@@ -1,3 +1,5 @@
+using System.Text;
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Serialization;
 
@@ -6,7 +8,8 @@ namespace Waverless.Events;
 /// <summary>Keeps an event as a dead letter if the store has skipped it for another payload.</summary>
 /// <remarks>
 /// The sender's check misses a message that is being committed or is in an outbox. Engines compare only the
-/// keys, so the owner of the partition compares the fingerprints after the commit.
+/// keys, so the fingerprints are compared after the commit: by the outbox, which keeps its copy until then,
+/// or else by the owner of the partition.
 /// </remarks>
 internal static class SkippedEvents
 {
@@ -17,53 +20,79 @@ internal static class SkippedEvents
     /// <summary>Checks an event that the store has skipped for its idempotency key. Never blocks.</summary>
     public static void Check(EventParts parts, PartitionId partition, in CommitOperation skipped)
     {
-        var once = new EventOnce(
-            skipped.Key.ToArray(),
-            skipped.DeadlineMs,
-            skipped.Fingerprint.ToArray()
-        );
-        var (function, record) = (skipped.Function.ToArray(), skipped.Value.ToArray());
-        var priority = skipped.Position.Priority;
+        if (EventRecord.Decode(skipped.Value.ToArray()) is not { } record)
+        {
+            return;
+        }
+
+        var function = Encoding.UTF8.GetString(skipped.Function);
+        var target = new OutboxTarget(partition, function, skipped.State, 0, skipped.Position.Priority)
+        {
+            Once = new(skipped.Key.ToArray(), skipped.DeadlineMs, skipped.Fingerprint.ToArray()),
+        };
         parts.Tasks.Start(() =>
             parts.Records.ReadLoop(partition, () => parts.IsLocal(partition)).RetryAsync(CheckAsync)
         );
 
         async Task CheckAsync()
         {
-            if (
-                await new RecordReader(parts.Engine, partition).ReadEntryAsync(once.Key)
-                    is not { } first
-                || first.Value.Length != once.Fingerprint.Length + EventOnce.IdentityBytes
-                || first.Value.Span.StartsWith(once.Fingerprint.Span)
-                || EventRecord.Decode(record) is not { } message
-                || RepeatedPayloads.Matches(message.Payload, first.Value.Span[..once.Fingerprint.Length])
-            )
-            {
-                return;
-            }
-
-            var letter = message with
-            {
-                LastError = ReusedKeyText,
-                Errors = [new(0, parts.NowMs, ErrorClass.BadPayload, ReusedKeyText)],
-                Cascade = default,
-                Timing = null,
-            };
-            var commit = new Commit { MayUseReserve = true };
-            commit.AddEvent(
-                EventCondition.Always,
-                default,
-                null,
-                function,
-                EventState.Dead,
-                0,
-                priority,
-                letter
-            );
-            if (await parts.Records.CommitOrExplainAsync(partition, commit) is { } failure)
+            if (await KeepAsync(parts, partition, [(target, record)]) is { } failure)
             {
                 throw new StorageException(StorageError.Unavailable, failure);
             }
         }
     }
+
+    /// <summary>Stores the dead letters for committed events. Returns why that has failed, or null.</summary>
+    public static async ValueTask<string?> KeepAsync(
+        EventParts parts,
+        PartitionId partition,
+        List<(OutboxTarget Target, EventRecord Record)> events
+    )
+    {
+        var reader = new RecordReader(parts.Engine, partition);
+        var reads = events.ConvertAll(one => reader.ReadEntryAsync(one.Target.Once!.Value.Key).AsTask());
+        Commit? commit = null;
+        try
+        {
+            await reads.AllEndedAsync();
+            foreach (var ((target, record), read) in events.Zip(reads))
+            {
+                if (await read is { } first && IsOfOtherPayload(first.Value.Span, target.Once!.Value, record))
+                {
+                    commit ??= new Commit { MayUseReserve = true };
+                    AddLetter(commit, target, record, parts.NowMs);
+                }
+            }
+        }
+        catch (StorageException failure)
+        {
+            return failure.Message;
+        }
+
+        return commit is null ? null : await parts.Records.CommitOrExplainAsync(partition, commit);
+    }
+
+    private static bool IsOfOtherPayload(ReadOnlySpan<byte> stored, EventOnce once, EventRecord record) =>
+        stored.Length == once.Fingerprint.Length + EventOnce.IdentityBytes
+        && !stored.StartsWith(once.Fingerprint.Span)
+        && !RepeatedPayloads.Matches(record.Payload, stored[..once.Fingerprint.Length]);
+
+    private static void AddLetter(Commit commit, OutboxTarget target, EventRecord record, long nowMs) =>
+        commit.AddEvent(
+            EventCondition.Always,
+            default,
+            null,
+            Encoding.UTF8.GetBytes(target.Function),
+            EventState.Dead,
+            0,
+            target.Priority,
+            record with
+            {
+                LastError = ReusedKeyText,
+                Errors = [new(0, nowMs, ErrorClass.BadPayload, ReusedKeyText)],
+                Cascade = default,
+                Timing = null,
+            }
+        );
 }

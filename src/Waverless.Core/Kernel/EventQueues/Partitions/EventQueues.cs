@@ -275,7 +275,11 @@ internal sealed class EventQueues(
             }
             else if (operation.When == EventCondition.RecordWasAbsent)
             {
-                SkippedEvents.Check(parts, inbox.Id, operation);
+                if (operation.Tag == CommitTag.Event)
+                {
+                    SkippedEvents.Check(parts, inbox.Id, operation);
+                }
+
                 Dropped(operation);
             }
         }

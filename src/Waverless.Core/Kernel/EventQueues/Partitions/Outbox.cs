@@ -402,13 +402,20 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
         var accept = delivery.Commit;
         var offered = new List<EventPosition>();
         var accepted = new List<EventPosition>();
+        List<(OutboxTarget Target, EventRecord Record)>? keyed = null;
         var isBounded = false;
         foreach (var item in events)
         {
             var isDelayed = false;
             if (EventRecord.Decode(item.Record.Span) is { } record)
             {
-                isDelayed = Accept(accept, item.Position, record, item.Target!.Value);
+                var arrived = Accept(accept, item.Position, record, item.Target!.Value);
+                isDelayed = item.Target.Value.State == EventState.Delayed;
+                if (item.Target.Value.Once is { Fingerprint.IsEmpty: false })
+                {
+                    (keyed ??= []).Add((item.Target.Value, arrived));
+                }
+
                 var mayRepeat = isRetry || item.Position.Revision < _firstNew;
                 foreach (var rule in parts.Catalog.Plugins.Of<IArrivalRule>())
                 {
@@ -473,6 +480,13 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             delivery.Warning?.Invoke(parts.Logger);
             Failpoints.Hit(Failpoint.OutboxAccepted);
             parts.Order.Delivered(source, target, offered);
+            if (keyed is not null && await SkippedEvents.KeepAsync(parts, target, keyed) is { } failure)
+            {
+                parts.Tasks.Health.Fail(QueueWork.Outbox, source, failure);
+                return false;
+            }
+
+            keyed = null;
             accepted.AddRange(offered);
             parts.ShardMeter?.Sent(source, target, offered.Count);
             offered.Clear();
@@ -482,18 +496,19 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
         }
     }
 
-    /// <summary>
-    /// Adds an event to a commit in the event's target partition. Returns whether the event is a
-    /// delayed message.
-    /// </summary>
-    private bool Accept(
+    /// <summary>Adds an event to a commit in its target partition. Returns the added record.</summary>
+    private EventRecord Accept(
         Commit accept,
         in EventPosition position,
         EventRecord record,
         in OutboxTarget target
     )
     {
-        var id = record.Source ?? new EventId(source, position.Revision, position.Ordinal);
+        var arrived = record with
+        {
+            Source = record.Source ?? new EventId(source, position.Revision, position.Ordinal),
+            KeyRevision = record.KeyRevision == 0 ? position.Revision : record.KeyRevision,
+        };
         accept.Accept(
             source,
             position.Revision,
@@ -502,13 +517,9 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             target.State,
             target.DueMs,
             target.Priority,
-            record with
-            {
-                Source = id,
-                KeyRevision = record.KeyRevision == 0 ? position.Revision : record.KeyRevision,
-            },
+            arrived,
             target.Once
         );
-        return target.State == EventState.Delayed;
+        return arrived;
     }
 }
