@@ -66,7 +66,7 @@ internal sealed class IdempotentSends(ContextRule contexts, FormerRecords former
         CancellationToken ct
     )
     {
-        var found = await reused.CheckAsync(app, origin, ct);
+        var found = await reused.CheckAsync(app, origin);
         if (found.Refusal is not null || !former.MayContain(app, found.Messages))
         {
             return found;

@@ -16,12 +16,11 @@ internal sealed class ReusedKeys(CommitPipeline commits, FormerRecords former, T
     /// <summary>Returns a refusal, or the messages with dead letters in place of the reused keys.</summary>
     public async ValueTask<MessageLookup> CheckAsync(
         string app,
-        CommitOrigin origin,
-        CancellationToken ct
+        CommitOrigin origin
     )
     {
         var messages = origin.Messages!;
-        var reads = messages.Select(message => ReadAsync(app, message, ct)).ToList();
+        var reads = messages.Select(message => ReadAsync(app, message)).ToList();
         var sent = new Dictionary<(PartitionId, KvKey), ReadOnlyMemory<byte>>();
         var checkedMessages = new List<Message>(messages.Count);
         foreach (var (message, read) in messages.Zip(reads))
@@ -66,8 +65,7 @@ internal sealed class ReusedKeys(CommitPipeline commits, FormerRecords former, T
     /// <summary>Returns the place of a message's key and its stored fingerprint, or null.</summary>
     private async Task<((PartitionId, KvKey) Place, ReadOnlyMemory<byte>? Stored)?> ReadAsync(
         string app,
-        Message message,
-        CancellationToken ct
+        Message message
     )
     {
         if (
@@ -81,15 +79,14 @@ internal sealed class ReusedKeys(CommitPipeline commits, FormerRecords former, T
         var home = message.PartitionIn(commits.Catalog, app);
         var scope = RecordScope.In(target.Partitions, message.PartitionKey, message.KeyTenant);
         var key = IdempotencyScope.OfMessage(message, app, scope);
-        var stored = await ReadFingerprintAsync(home, key, ct);
+        var stored = await ReadFingerprintAsync(home, key);
         foreach (var (at, earlier) in former.PlacesOf(app, message))
         {
             if (!former.IsOfAnyTenant(message, at, earlier))
             {
                 stored ??= await ReadFingerprintAsync(
                     at,
-                    IdempotencyScope.OfMessage(message, app, earlier),
-                    ct
+                    IdempotencyScope.OfMessage(message, app, earlier)
                 );
             }
         }
@@ -100,33 +97,28 @@ internal sealed class ReusedKeys(CommitPipeline commits, FormerRecords former, T
     /// <summary>Returns null if the record does not exist, has no fingerprint, or is not available.</summary>
     private async Task<ReadOnlyMemory<byte>?> ReadFingerprintAsync(
         PartitionId home,
-        byte[] key,
-        CancellationToken ct
+        byte[] key
     )
     {
-        var reading = TryReadAsync();
-        return
-            commits.Queues.IsLocal(home)
-            || await reading.EndsWithinAsync(RemoteReadTimeout, time, ct)
-            ? await reading
-            : null;
-
-        async Task<ReadOnlyMemory<byte>?> TryReadAsync()
+        var isLocal = commits.Queues.IsLocal(home);
+        if (!isLocal && commits.Queues.Order.IsUnresponsive(home))
         {
-            try
-            {
-                var record = await new RecordReader(commits.Engine, home).ReadRecordAsync(
-                    key,
-                    default
-                );
-                return record is { Length: SHA256.HashSizeInBytes + EventOnce.IdentityBytes } found
-                    ? found[..SHA256.HashSizeInBytes]
-                    : default(ReadOnlyMemory<byte>?);
-            }
-            catch (StorageException)
-            {
-                return null;
-            }
+            return null;
+        }
+
+        using var timeout = isLocal ? null : new CancellationTokenSource(RemoteReadTimeout, time);
+        var expiry = timeout?.Token ?? default;
+        try
+        {
+            var reading = new RecordReader(commits.Engine, home).ReadRecordAsync(key, expiry);
+            var record = await reading.AsTask().OrCancelledAsync(expiry);
+            return record is { Length: SHA256.HashSizeInBytes + EventOnce.IdentityBytes } found
+                ? found[..SHA256.HashSizeInBytes]
+                : default(ReadOnlyMemory<byte>?);
+        }
+        catch (Exception failure) when (failure is StorageException or OperationCanceledException)
+        {
+            return null;
         }
     }
 }
