@@ -195,7 +195,9 @@ public sealed class ErrorStatusTests : IAsyncLifetime
     [Theory]
     [InlineData("relay")]
     [InlineData("immediate_relay")]
-    public async Task A_caller_does_not_inherit_the_commit_of_the_response_that_it_returns(string relay)
+    public async Task A_caller_does_not_inherit_the_commit_of_the_response_that_it_returns(
+        string relay
+    )
     {
         var answers = Answers();
         foreach (var answer in answers)
@@ -205,7 +207,10 @@ public sealed class ErrorStatusTests : IAsyncLifetime
 
         var dead = await SettleAsync();
 
-        Assert.Equal(answers.Where(one => one.Status >= 400).Select(one => $"{one}").Order(), dead.Order());
+        Assert.Equal(
+            answers.Where(one => one.Status >= 400).Select(one => $"{one}").Order(),
+            dead.Order()
+        );
     }
 
     [Fact]
@@ -285,7 +290,11 @@ public sealed class ErrorStatusTests : IAsyncLifetime
                 Declare
             )
             .AddFunction("app/relay", RelayAsync, Declare)
-            .AddFunction("app/immediate_relay", RelayAsync, f => Declare(f.Commit(CommitMode.Immediate)))
+            .AddFunction(
+                "app/immediate_relay",
+                RelayAsync,
+                f => Declare(f.Commit(CommitMode.Immediate))
+            )
             .AddFunction("app/conflicting", ConflictOnceAsync, f => Declare(f.Reads("k_{}")))
             .AddFunction(
                 "app/secret",
@@ -327,7 +336,9 @@ public sealed class ErrorStatusTests : IAsyncLifetime
             Task writing;
             using (ExecutionContext.SuppressFlow())
             {
-                writing = Task.Run(async () => await Host.Store("app").SetTextAsync("k_shared", text));
+                writing = Task.Run(async () =>
+                    await Host.Store("app").SetTextAsync("k_shared", text)
+                );
             }
 
             await writing;

@@ -26,6 +26,11 @@ public sealed class ReusedKeyTests : IAsyncLifetime
                 .AddWorkflow(
                     "app/flow",
                     (WorkflowContext flow, string text) => flow.Step("note", () => NoteAsync(text))
+                )
+                .AddWorkflow(
+                    "app/order",
+                    (WorkflowContext flow, Order order) =>
+                        flow.Step("note", () => NoteAsync($"{order}"))
                 );
             foreach (var app in new[] { "app", "other" })
             {
@@ -154,12 +159,12 @@ public sealed class ReusedKeyTests : IAsyncLifetime
             return result.IsCommitted;
         }
 
-        var keys = new Queue<char>("abcdefghijklmnopqrstuvwxyz");
+        static string Write(string first, string last) =>
+            $$"""{{{first}}"id":1,"old":null,"lines":[{"n":0{{last}}},{"n":2{{last}}}]}""";
+
+        var keys = new Queue<char>("abcde");
         foreach (var empty in new[] { "null", "false", "0", "\"\"", "[]" })
         {
-            // Each # or % is a place at which a later version can add a member.
-            const string Form = """{#"id":1,#"old":null,"lines":[{"n":0%},{"n":2%}]}""";
-            string Write(string first, string last) => Form.Replace("#\"id", first + "\"id").Replace("#", first.Replace("new", "mid")).Replace("%", last);
             var key = $"{keys.Dequeue()}";
 
             Assert.True(await TryAsync(key, Write("", "")));
@@ -177,12 +182,11 @@ public sealed class ReusedKeyTests : IAsyncLifetime
     [Fact]
     public async Task A_repeated_start_can_have_an_added_member_that_is_empty()
     {
-        await _host.Flow.PauseAsync(FlowTarget.ForFunction("app/flow"));
-        await Workflows.StartAsync("app/flow", new { Id = 7 }, IdOf("a"));
+        await Workflows.StartAsync("app/order", new FormerOrder(7), IdOf("a"));
 
-        await Workflows.StartAsync("app/flow", new { Id = 7, IsGift = false }, IdOf("a"));
+        await Workflows.StartAsync("app/order", new Order(7), IdOf("a"));
         await Assert.ThrowsAsync<KvWriteException>(async () =>
-            await Workflows.StartAsync("app/flow", new { Id = 7, IsGift = true }, IdOf("a"))
+            await Workflows.StartAsync("app/order", new Order(7, IsGift: true), IdOf("a"))
         );
     }
 
@@ -288,4 +292,8 @@ public sealed class ReusedKeyTests : IAsyncLifetime
             ),
         ];
     }
+
+    private sealed record FormerOrder(int Id);
+
+    private sealed record Order(int Id, bool IsGift = false);
 }

@@ -14,10 +14,7 @@ internal sealed class ReusedKeys(CommitPipeline commits, FormerRecords former, T
     private static readonly TimeSpan RemoteReadTimeout = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Returns a refusal, or the messages with dead letters in place of the reused keys.</summary>
-    public async ValueTask<MessageLookup> CheckAsync(
-        string app,
-        CommitOrigin origin
-    )
+    public async ValueTask<MessageLookup> CheckAsync(string app, CommitOrigin origin)
     {
         var messages = origin.Messages!;
         var reads = messages.Select(message => ReadAsync(app, message)).ToList();
@@ -31,7 +28,8 @@ internal sealed class ReusedKeys(CommitPipeline commits, FormerRecords former, T
                 continue;
             }
 
-            var isFirst = sent.TryAdd(place, stored ?? MessageFingerprint.Of(message)) && stored is null;
+            var isFirst =
+                sent.TryAdd(place, stored ?? MessageFingerprint.Of(message)) && stored is null;
             if (isFirst || MessageFingerprint.Matches(message, sent[place].Span))
             {
                 checkedMessages.Add(message);
@@ -95,10 +93,7 @@ internal sealed class ReusedKeys(CommitPipeline commits, FormerRecords former, T
     }
 
     /// <summary>Returns null if the record does not exist, has no fingerprint, or is not available.</summary>
-    private async Task<ReadOnlyMemory<byte>?> ReadFingerprintAsync(
-        PartitionId home,
-        byte[] key
-    )
+    private async Task<ReadOnlyMemory<byte>?> ReadFingerprintAsync(PartitionId home, byte[] key)
     {
         var isLocal = commits.Queues.IsLocal(home);
         if (!isLocal && commits.Queues.Order.IsUnresponsive(home))

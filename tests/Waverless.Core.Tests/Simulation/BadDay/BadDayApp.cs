@@ -112,7 +112,11 @@ internal sealed class BadDayApp(ClusterSim sim)
         await flow.Step("act", ct => ActAsync(node, order, () => ct));
     }
 
-    private async Task<int> ActAsync(ClusterSimNode node, string order, Func<CancellationToken> token)
+    private async Task<int> ActAsync(
+        ClusterSimNode node,
+        string order,
+        Func<CancellationToken> token
+    )
     {
         var words = order.Split(' ');
         var number = int.Parse(words[1]);

@@ -26,7 +26,13 @@ internal static class SkippedEvents
         }
 
         var function = Encoding.UTF8.GetString(skipped.Function);
-        var target = new OutboxTarget(partition, function, skipped.State, 0, skipped.Position.Priority)
+        var target = new OutboxTarget(
+            partition,
+            function,
+            skipped.State,
+            0,
+            skipped.Position.Priority
+        )
         {
             Once = new(skipped.Key.ToArray(), skipped.DeadlineMs, skipped.Fingerprint.ToArray()),
         };
@@ -51,14 +57,18 @@ internal static class SkippedEvents
     )
     {
         var reader = new RecordReader(parts.Engine, partition);
-        var reads = events.ConvertAll(one => reader.ReadEntryAsync(one.Target.Once!.Value.Key).AsTask());
+        var reads = events.Select(one =>
+            reader.ReadEntryAsync(one.Target.Once!.Value.Key).AsTask()
+        );
         Commit? commit = null;
         try
         {
-            await reads.AllEndedAsync();
-            foreach (var ((target, record), read) in events.Zip(reads))
+            foreach (var ((target, record), stored) in events.Zip(await reads.AllEndedAsync()))
             {
-                if (await read is { } first && IsOfOtherPayload(first.Value.Span, target.Once!.Value, record))
+                if (
+                    stored is { } first
+                    && IsOfOtherPayload(first.Value.Span, target.Once!.Value, record)
+                )
                 {
                     commit ??= new Commit { MayUseReserve = true };
                     AddLetter(commit, target, record, parts.NowMs);
@@ -73,12 +83,21 @@ internal static class SkippedEvents
         return commit is null ? null : await parts.Records.CommitOrExplainAsync(partition, commit);
     }
 
-    private static bool IsOfOtherPayload(ReadOnlySpan<byte> stored, EventOnce once, EventRecord record) =>
+    private static bool IsOfOtherPayload(
+        ReadOnlySpan<byte> stored,
+        EventOnce once,
+        EventRecord record
+    ) =>
         stored.Length == once.Fingerprint.Length + EventOnce.IdentityBytes
         && !stored.StartsWith(once.Fingerprint.Span)
         && !RepeatedPayloads.Matches(record.Payload, stored[..once.Fingerprint.Length]);
 
-    private static void AddLetter(Commit commit, OutboxTarget target, EventRecord record, long nowMs) =>
+    private static void AddLetter(
+        Commit commit,
+        OutboxTarget target,
+        EventRecord record,
+        long nowMs
+    ) =>
         commit.AddEvent(
             EventCondition.Always,
             default,

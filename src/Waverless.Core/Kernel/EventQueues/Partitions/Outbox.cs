@@ -480,7 +480,10 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             delivery.Warning?.Invoke(parts.Logger);
             Failpoints.Hit(Failpoint.OutboxAccepted);
             parts.Order.Delivered(source, target, offered);
-            if (keyed is not null && await SkippedEvents.KeepAsync(parts, target, keyed) is { } failure)
+            if (
+                keyed is not null
+                && await SkippedEvents.KeepAsync(parts, target, keyed) is { } failure
+            )
             {
                 parts.Tasks.Health.Fail(QueueWork.Outbox, source, failure);
                 return false;

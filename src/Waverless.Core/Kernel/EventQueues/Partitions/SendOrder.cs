@@ -201,7 +201,8 @@ internal sealed class SendOrder(
     }
 
     /// <summary>Returns whether a partition is known not to respond in time.</summary>
-    public bool IsUnresponsive(PartitionId target) => peers?.IsDown(target) == true || IsLate(target, target);
+    public bool IsUnresponsive(PartitionId target) =>
+        peers?.IsDown(target) == true || IsLate(target, target);
 
     /// <summary>Adds an ordered message that is in the outbox of a partition.</summary>
     public void Add(PartitionId source, CommitOrder place, PartitionId target, EventRecord record)

@@ -30,7 +30,9 @@ internal static class RepeatedPayloads
 
         var buffer = new byte[json.Length];
         var combinations = Combine(members.Max(member => member.Path) + 1);
-        foreach (var paths in combinations.Take(Math.Min(CombinationsMax, HashedBytesMax / json.Length)))
+        foreach (
+            var paths in combinations.Take(Math.Min(CombinationsMax, HashedBytesMax / json.Length))
+        )
         {
             var length = 0;
             var next = 0;

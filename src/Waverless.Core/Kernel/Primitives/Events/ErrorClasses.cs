@@ -52,7 +52,8 @@ internal static class ErrorClasses
             InvocationStatus.TooLarge
             or InvocationStatus.PayloadTooLarge
             or InvocationStatus.TooManyReads => ErrorClass.TooLarge,
-            InvocationStatus.BadPayload or InvocationStatus.IdempotencyKeyReused => ErrorClass.BadPayload,
+            InvocationStatus.BadPayload or InvocationStatus.IdempotencyKeyReused =>
+                ErrorClass.BadPayload,
             _ => ErrorClass.Other,
         };
 }
