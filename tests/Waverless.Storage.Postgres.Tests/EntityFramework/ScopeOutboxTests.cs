@@ -202,9 +202,12 @@ public sealed class ScopeOutboxTests : IAsyncDisposable
         );
         await using var transaction = await Db.Database.BeginTransactionAsync();
 
-        foreach (var name in (string[])["a", "b", "b"])
+        // The repetition of a message has the same payload, which is its trace id.
+        var (first, second) = (ActivityTraceId.CreateRandom(), ActivityTraceId.CreateRandom());
+        foreach (var (name, trace) in new[] { ("a", first), ("b", second), ("b", second) })
         {
             using var activity = new Activity("request");
+            activity.SetParentId(trace, ActivitySpanId.CreateRandom());
             _scope.ServiceProvider.GetRequiredService<Tenant>().Name = name;
             await Store.EnqueueTextAsync(
                 "show",

@@ -155,7 +155,7 @@ public sealed class RoundTripTests
             {
                 await Desk.Store.EnqueueTextAsync(
                     "new",
-                    $"{number}",
+                    $"once {number}",
                     new() { IdempotencyKey = $"{number}" }
                 );
             }

@@ -138,7 +138,7 @@ EXPORT(messages) {
                          WITH(NUMBER(DELAY_MS, 2000), NUMBER(PRIORITY, 2), TEXT(FAIRNESS_KEY, "acme"))));
   OK(wv_raw_message_send(0, S("keyed/key"), NONE, WITH(TEXT(PARTITION_KEY, "acme"))));
   for (char round = '1'; round <= '2'; round++) {
-    OK(wv_raw_message_send(0, S("net/sink"), &round, 1,
+    OK(wv_raw_message_send(0, S("net/sink"), S("1"),
                            WITH(TEXT(IDEMPOTENCY_KEY, "a"), TEXT(ORDERING_KEY, "b"))));
     OK(wv_raw_message_send(0, S("net/sink"), &round, 1,
                            WITH(TEXT(DEBOUNCE_KEY, "c"), NUMBER(DEBOUNCE_QUIET_MS, 1000),

@@ -103,7 +103,7 @@ const functions = {
     send("late", { delay: 2000n, priority: "high", fairnessKey: "acme" });
     messages.send("keyed/key", [], { partitionKey: "acme" }, null);
     for (const round of "12") {
-      send(round, { idempotencyKey: "a", orderingKey: "b" });
+      send("1", { idempotencyKey: "a", orderingKey: "b" });
       send(round, { debounce: { key: "c", quiet: 1000n, delayMax: 5000n } });
     }
     fails("permission-denied", () => messages.send("net/closed", [], null, null));

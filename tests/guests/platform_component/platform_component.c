@@ -118,7 +118,7 @@ static void messages(void) {
   OK(send, &(message){sink, {S("late")}, {1, {{1, 2000}, {1, 2}, .fairness_key = SOME("acme")}}});
   OK(send, &(message){{S("keyed/key")}, {S("")}, {1, {.partition_key = SOME("acme")}}});
   for (char round = '1'; round <= '2'; round++) {
-    OK(send, &(message){sink, {&round, 1}, {1, {.idempotency_key = SOME("a")}}});
+    OK(send, &(message){sink, {S("1")}, {1, {.idempotency_key = SOME("a")}}});
     OK(send, &(message){sink, {&round, 1}, {1, {.debounce = {1, {{S("c")}, 1000, 5000}}}}});
   }
   FAILS(DENIED, send, &(message){{S("net/closed")}});
