@@ -43,7 +43,7 @@ public sealed class BadDayTests : IDisposable
 
             Assert.Equal(
                 "job works Succeeded, job throws Failed, job hangs Failed, job overflows Failed, "
-                    + "job exhausts Failed, job late Succeeded, job blocks Running, job works Succeeded, "
+                    + "job exhausts Failed, job late Failed, job blocks Running, job works Succeeded, "
                     + "step works Succeeded, step exhausts Failed, step exits NeedsAttention",
                 await ReadAsync(host, "states")
             );
