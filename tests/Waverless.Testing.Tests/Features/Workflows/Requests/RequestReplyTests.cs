@@ -307,7 +307,8 @@ public sealed class RequestReplyTests
         file.Position = 0;
         await tenants.ImportAsync("a", file);
 
-        Assert.Equal((11, 31), (await AskAsAsync("a", "30"), await AskAsAsync("b", "30")));
+        await Assert.ThrowsAsync<Kv.KvWriteException>(() => AskAsAsync("a", "30"));
+        Assert.Equal((11, 31), (await AskAsAsync("a", "10"), await AskAsAsync("b", "30")));
     }
 
     private static async Task<string> SumAsync(WorkflowContext flow, string input)
