@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Entities;
 using Waverless.Functions;
 using Waverless.Kv;
