@@ -134,7 +134,7 @@ public sealed class MessageOnceTests
             foreach (var payload in new[] { "1"u8.ToArray(), "2"u8.ToArray() })
             {
                 commit.AddEventOnce(
-                    new("idempotency/m/work/k"u8.ToArray(), 60_000, payload),
+                    new(("idempotency/m/"u8 + "work/k"u8).ToArray(), 60_000, payload),
                     new PartitionId("other", 0),
                     "work"u8,
                     EventState.Ready,
