@@ -122,7 +122,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
 
     private async ValueTask<ViewResponse> RaiseAsync(HttpContext context, CancellationToken ct)
     {
-        var data = await ReadBodyAsync(context, ct);
+        var data = OutsideEvents.Mark(await ReadBodyAsync(context, ct));
         var name = Value(context, "name");
         return await ChangeAsync(
             context,

@@ -10,7 +10,7 @@ internal static class Replies
     /// <summary>Name of the failure of a call that has timed out in an attempt.</summary>
     public const string TimedOut = "/timeout";
 
-    /// <summary>Name of the failure of a call whose code has thrown or crashed in an attempt.</summary>
+    /// <summary>Name of the failure of a call whose code may have run in a failed attempt.</summary>
     public const string Threw = "/threw";
 
     /// <summary>Adds a message with a call's result to the commit that ends the call.</summary>
@@ -96,7 +96,12 @@ internal static class Replies
         }
 
         return call.Errors.Any(error =>
-            error.Class is ErrorClass.Failed or ErrorClass.Trapped or ErrorClass.Other
+            error.Class
+                is not (
+                    ErrorClass.BadPayload
+                    or ErrorClass.FunctionGone
+                    or ErrorClass.DepthExceeded
+                )
         )
             ? Threw
             : "";

@@ -39,8 +39,10 @@ public sealed record Workflow
     /// <summary>Whether only the start with the run's creation time may begin the run.</summary>
     internal bool IsReserved { get; init; }
 
-    /// <summary>Whether the workflow needs attention because its code or a step ends the process.</summary>
-    internal bool HasCrashed { get; init; }
+    /// <summary>
+    /// Whether only a retry continues the workflow, because it ends the process or a step needs other code.
+    /// </summary>
+    internal bool AwaitsRetry { get; init; }
 
     /// <summary>State of the workflow.</summary>
     public WorkflowState State { get; init; }

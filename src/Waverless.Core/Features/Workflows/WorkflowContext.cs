@@ -317,10 +317,14 @@ public sealed class WorkflowContext
     /// <returns>Data of the event. Null after the timeout.</returns>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
     public async Task<ReadOnlyMemory<byte>?> WaitForEvent(string name, TimeSpan? timeout = null) =>
-        (await TurnScheduler.ContinueInline(Turn.BeginWait(name, timeout, refuse: null)))?.Data;
+        await TurnScheduler.ContinueInline(Turn.BeginWait(name, timeout, refuse: null))
+            is { } raised
+            ? OutsideEvents.Unmark(raised.Data)
+            : default(ReadOnlyMemory<byte>?);
 
     /// <summary>
-    /// Waits for an event with JSON data. An event that cannot be read as this type becomes a dead letter.
+    /// Waits for an event with JSON data. An event with a renamed member holds the workflow, and any other
+    /// event that cannot be read as this type becomes a dead letter.
     /// </summary>
     /// <typeparam name="T">Type of the data.</typeparam>
     /// <param name="name">Name of the event.</param>
@@ -374,24 +378,11 @@ public sealed class WorkflowContext
     {
         ArgumentNullException.ThrowIfNull(type);
         this.DemandNumbers(type);
-        var (received, json) = (default(T), Serializer);
+        var reader = new EventReader<T>(Turn.Run, name, type);
         var raised = await TurnScheduler.ContinueInline(
-            Turn.Run.Cancellable(() => Turn.BeginWait(name, timeout, Receive), ct)
+            Turn.Run.Cancellable(() => Turn.BeginWait(name, timeout, reader.Read), ct)
         );
-        return raised is null ? default : (true, received);
-
-        string? Receive(ReadOnlyMemory<byte> data)
-        {
-            try
-            {
-                received = json.ReadInput(data.Span, type);
-                return null;
-            }
-            catch (Exception malformed) when (malformed is not OutOfMemoryException)
-            {
-                return WorkflowLimits.Truncate(malformed.Message);
-            }
-        }
+        return raised is null ? default : (true, reader.Value);
     }
 
     /// <inheritdoc cref="TryWaitForEvent{T}(string, JsonTypeInfo{T}, TimeSpan?, CancellationToken)"/>

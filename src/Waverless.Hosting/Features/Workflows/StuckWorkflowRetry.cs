@@ -77,7 +77,7 @@ internal sealed class StuckWorkflowRetry(Node node, TimeProvider time)
             {
                 if (
                     WorkflowScan.Read(partition, entry)
-                        is { State: WorkflowState.NeedsAttention, HasCrashed: false } stuck
+                        is { State: WorkflowState.NeedsAttention, AwaitsRetry: false } stuck
                     && stuck.ChangedAt < now
                     && HasCodeOf(stuck)
                 )

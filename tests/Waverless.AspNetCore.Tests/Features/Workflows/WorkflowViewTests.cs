@@ -33,6 +33,37 @@ public sealed class WorkflowViewTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.DeadLetter, LogId.EventsUnread)]
+    public async Task A_typo_in_an_event_holds_no_workflow_and_other_events_arrive_unchanged()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddWorkflow(
+                "shop/join",
+                async (WorkflowContext flow, int number) =>
+                {
+                    var card = await flow.WaitForEvent<Card>("card");
+                    var bytes = await flow.WaitForEvent("card");
+                    return card!.Number.Length + bytes!.Value.Length;
+                }
+            )
+        );
+        var workflows = node.Services.GetRequiredService<IWorkflows>();
+        var id = await workflows.StartAsync("shop/join", 1);
+
+        foreach (var json in (string[])["""{"numbr":"x"}""", """{"number":"abc"}""", "{}"])
+        {
+            using var body = new StringContent(json);
+            using var sent = await node.Client.PostAsync(
+                $"{Api}workflows/shop/join/{id}/events/card",
+                body
+            );
+            sent.EnsureSuccessStatusCode();
+        }
+
+        Assert.Equal("5", (await workflows.WaitAsync("shop/join", id))?.Result?.Text);
+    }
+
+    [Fact]
     public async Task Sensitive_fields_of_the_workflow_and_of_called_functions_are_hidden()
     {
         await using var node = await WebNode.StartAsync(w =>

@@ -127,6 +127,9 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>For the result of a step, whether the step has read its idempotency key.</summary>
     public bool HasReadKey { get; init; }
 
+    /// <summary>Whether the item answers a request whose data the code could not read.</summary>
+    public bool RefusesData { get; init; }
+
     /// <summary>For an error, whether the attempt may have had its effect.</summary>
     public Doubt Doubt { get; init; }
 

@@ -33,6 +33,7 @@ internal sealed class HistoryRecord
     private const HistoryKind UndoBasisField = (HistoryKind)90;
     private const HistoryKind InputShapeField = (HistoryKind)91;
     private const HistoryKind ReadKeyField = (HistoryKind)92;
+    private const HistoryKind RefusesDataField = (HistoryKind)93;
     private const int HeaderBytes = 2;
 
     /// <summary>
@@ -104,6 +105,7 @@ internal sealed class HistoryRecord
         WriteField(ExactField, item.IsExact ? 1 : 0);
         WriteField(OutputField, item.IsOutput ? 1 : 0);
         WriteField(ReadKeyField, item.HasReadKey ? 1 : 0);
+        WriteField(RefusesDataField, item.RefusesData ? 1 : 0);
         WriteField(DoubtField, (long)item.Doubt);
         WriteField(GuidsField, item.Guids);
         WriteField(InCleanupField, item.IsInCleanup ? 1 : 0);
@@ -224,6 +226,7 @@ internal sealed class HistoryRecord
             ExactField => item with { IsExact = item.IsScoped },
             InputShapeField => item with { InputShape = NumbersIn(entry) },
             ReadKeyField => item with { HasReadKey = true },
+            RefusesDataField => item with { RefusesData = true },
             OutputField => item with { IsOutput = true },
             DoubtField => item with { Doubt = (Doubt)number },
             UndoBasisField when item.Undoes is { } undoes => item with

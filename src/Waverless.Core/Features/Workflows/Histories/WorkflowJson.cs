@@ -96,7 +96,7 @@ internal static class WorkflowJson
             Write(json, "fairnessKey", workflow.Context.FairnessKey);
             Write(json, "key", workflow.Key);
             Write(json, "start", workflow.IsReserved ? "reserved" : null);
-            Write(json, "held", workflow.HasCrashed ? "crashed" : null);
+            Write(json, "held", workflow.AwaitsRetry ? "crashed" : null);
             Write(json, "anchor", workflow.Anchor);
             Write(json, "failing", workflow.FailingStep);
             Write(json, "error", workflow.Error);
@@ -204,7 +204,7 @@ internal static class WorkflowJson
                         : EventPosition.NormalPriority,
                 },
                 IsReserved = Text(json, "start") is not null,
-                HasCrashed = Text(json, "held") is not null,
+                AwaitsRetry = Text(json, "held") is not null,
                 Anchor = Text(json, "anchor"),
                 InputHash = json.TryGetProperty("inputHash", out var input)
                     ? input.GetUInt64()

@@ -209,7 +209,10 @@ internal sealed class WorkflowTimeline
             Undoes = item.Undoes,
             HasEffects = item is { HasEffects: true, IsOutput: false },
             FailedAfter = item.IsRejected ? item.Step : 0,
-            Input = item.IsRejected ? default : item.Data,
+            Input =
+                item.IsRejected ? default
+                : item.Kind == HistoryKind.Raised ? OutsideEvents.Unmark(item.Data)
+                : item.Data,
             Error =
                 item.IsRejected ? Encoding.UTF8.GetString(item.Data.Span)
                 : item.Type == HistoryItem.Rejected

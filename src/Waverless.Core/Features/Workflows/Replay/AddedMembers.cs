@@ -8,6 +8,7 @@ namespace Waverless.Workflows;
 internal static class AddedMembers
 {
     /// <summary>Returns whether two inputs differ only in added members that have their defaults.</summary>
+    /// <remarks>A declared former name is no difference either.</remarks>
     /// <param name="recorded">The input in the history.</param>
     /// <param name="passed">The input that the code passes now.</param>
     /// <param name="type">Type of that input, which has the defaults.</param>
@@ -19,7 +20,9 @@ internal static class AddedMembers
     {
         try
         {
-            using var before = JsonDocument.Parse(recorded);
+            using var before = JsonDocument.Parse(
+                JsonCodec.Of(type).Rename(recorded.Span).ToArray()
+            );
             using var now = JsonDocument.Parse(passed);
             using var defaults = FillDefaults(recorded.Span, type);
             return Matches(before.RootElement, now.RootElement, defaults?.RootElement);
@@ -54,7 +57,8 @@ internal static class AddedMembers
                 passed,
                 defaults
             ),
-            (JsonValueKind.Array, JsonValueKind.Array) => MatchesItems(recorded, passed, defaults),
+            (JsonValueKind.Array, JsonValueKind.Array) => MatchesItems(recorded, passed, defaults)
+                || IsSameSet(recorded, passed, defaults),
             _ => JsonElement.DeepEquals(recorded, passed),
         };
     }
@@ -105,6 +109,19 @@ internal static class AddedMembers
                     )
                 );
     }
+
+    /// <summary>Returns whether the type has reordered the items, as a hashed set can.</summary>
+    private static bool IsSameSet(
+        JsonElement recorded,
+        JsonElement passed,
+        JsonElement? defaults
+    ) =>
+        defaults is { } reread
+        && JsonElement.DeepEquals(reread, passed)
+        && Sort(recorded).SequenceEqual(Sort(passed));
+
+    private static IEnumerable<string> Sort(JsonElement items) =>
+        items.EnumerateArray().Select(item => item.GetRawText()).Order(StringComparer.Ordinal);
 
     private static JsonElement? Find(JsonElement? owner, string name) =>
         owner?.TryGetProperty(name, out var member) == true ? member : null;

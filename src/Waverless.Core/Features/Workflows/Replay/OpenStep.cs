@@ -109,7 +109,7 @@ internal sealed class OpenStep(HistoryItem item)
     /// Validates the data of an event. Returns an error message, or null if the data is valid. If
     /// this property is null, any data is accepted.
     /// </summary>
-    public Func<ReadOnlyMemory<byte>, string?>? Validator { get; init; }
+    public EventCheck? Validator { get; init; }
 
     /// <summary>
     /// Validation error of the most recently ignored event. Null if no event was ignored.
@@ -134,11 +134,11 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>
     /// Returns whether an event's data is valid for this waiting step. If not, records the reason.
     /// </summary>
-    public bool Accepts(HistoryItem raised)
+    public bool Accepts(HistoryItem raised, bool isDead = false)
     {
-        var reason = Validator?.Invoke(raised.Data);
+        var reason = Validator?.Invoke(raised.Data, isDead);
         IgnoredReason = reason ?? IgnoredReason;
-        return reason is null;
+        return reason is null && !isDead;
     }
 
     /// <summary>Adds the limits of attributes. A cost in the step's options takes precedence.</summary>

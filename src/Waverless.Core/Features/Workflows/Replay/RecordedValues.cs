@@ -22,7 +22,10 @@ internal static class RecordedValues
 
         var context = flow.Turn.Context.Function;
         var shapes = context.Resources.Environment.Entities?.Find(context.Address.App)?.Functions;
-        if (shapes?.FindChange(context.Address.Function, type) is { } change)
+        if (
+            shapes?.FindChange(context.Address.Function, type) is { } change
+            && !flow.Turn.Run.IsAbandoning
+        )
         {
             flow.Turn.Run.Block(WorkflowLimits.Truncate(change));
         }
@@ -66,6 +69,37 @@ internal static class RecordedValues
             static (json, state) => json.ReadResponse(state.result, state.type)
         );
 
+    /// <summary>Returns whether a read of sent data has failed because it is meant for other code.</summary>
+    /// <remarks>A run from before 2.0.0 still skips data that its release could not read.</remarks>
+    public static bool NeedsOtherCode<T>(
+        this WorkflowRun run,
+        Exception failure,
+        ReadOnlySpan<byte> data,
+        JsonTypeInfo<T> type
+    ) => failure is MisfitException && (run.IsExact || !IsMalformed(data, type));
+
+    /// <summary>Holds the run for code that can read a value, unless it was cancelled here.</summary>
+    public static void HoldForCode(this WorkflowRun run, string subject, Exception misfit)
+    {
+        if (!run.IsAbandoning)
+        {
+            run.Block($"The code cannot read {subject}. {WorkflowLimits.Truncate(misfit.Message)}");
+        }
+    }
+
+    private static bool IsMalformed<T>(ReadOnlySpan<byte> data, JsonTypeInfo<T> type)
+    {
+        try
+        {
+            _ = ScriptMarks.Read(data, type, Misfit.IgnoreAll);
+            return false;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return failure is not MisfitException;
+        }
+    }
+
     private static T Read<TState, T>(
         WorkflowContext flow,
         string? source,
@@ -80,9 +114,7 @@ internal static class RecordedValues
         catch (MisfitException misfit)
         {
             var subject = source is null ? "its input" : $"the result of '{source}'";
-            flow.Turn.Run.Block(
-                $"The code cannot read {subject}. {WorkflowLimits.Truncate(misfit.Message)}"
-            );
+            flow.Turn.Run.HoldForCode(subject, misfit);
             throw;
         }
     }

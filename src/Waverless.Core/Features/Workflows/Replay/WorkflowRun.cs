@@ -91,6 +91,12 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
     /// </summary>
     public int? HeldFrom { get; protected set; }
 
+    /// <summary>Whether a step holds the run, so that only an operator's retry may continue it.</summary>
+    public bool AwaitsRetry { get; private set; }
+
+    /// <summary>Whether a cancellation has ended a hold at this point of the history.</summary>
+    public virtual bool IsAbandoning => Cursor.Next?.Kind == HistoryKind.Abandoned;
+
     /// <summary>The unexpected exception that holds the run. Null if there is none.</summary>
     public Exception? Bug { get; protected set; }
 
@@ -237,6 +243,16 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
     {
         DivergedAt ??= at ?? Cursor.Position;
         BlockedReason ??= reason;
+    }
+
+    /// <summary>Holds the run after its last input, unless the run has ended or is already held.</summary>
+    public void HoldUntilRetry(string reason)
+    {
+        if (BlockedReason is null && !HasEnded)
+        {
+            Block(reason);
+            (HeldFrom, AwaitsRetry) = (DivergedAt, true);
+        }
     }
 
     protected virtual void EnsureWithinLimits() =>

@@ -71,9 +71,12 @@ public abstract class ReceivedWorkflowRequest : IDisposable
     }
 
     internal void Fail(WorkflowRequestFailure reason, string message) =>
-        Answer(_ => RequestOutcome.Failed(_request, reason, message));
+        Answer(
+            _ => RequestOutcome.Failed(_request, reason, message),
+            refusesData: reason == WorkflowRequestFailure.Invalid
+        );
 
-    private void Answer(Func<Workflow, RequestOutcome> outcome)
+    private void Answer(Func<Workflow, RequestOutcome> outcome, bool refusesData = false)
     {
         _flow.Turn.Run.EnsureCurrent();
         if (_isAnswered)
@@ -84,7 +87,7 @@ public abstract class ReceivedWorkflowRequest : IDisposable
         }
 
         _isAnswered = true;
-        _flow.Turn.Run.RunCleanupNow(() => _flow.Turn.Reply(_request, outcome));
+        _flow.Turn.Run.RunCleanupNow(() => _flow.Turn.Reply(_request, outcome, refusesData));
     }
 }
 

@@ -126,17 +126,30 @@ public static class WorkflowRequestExtensions
         JsonTypeInfo<T> type
     )
     {
+        // A replay must neither apply a request whose caller got an error, nor skip one that it has applied.
+        var (run, recorded) = (flow.Turn.Run, flow.Turn.Run.Cursor.Next);
+        var wasRefused = recorded is { RefusesData: true } && recorded.RepliesTo == request.Id;
         var error = "The data is missing or null.";
         try
         {
             var data = flow.Serializer.Read(request.Data.Span, type);
-            if (data is not null || typeof(T).IsValueType)
+            if (!wasRefused && (data is not null || typeof(T).IsValueType))
             {
                 return new(flow, request, data);
             }
         }
         catch (Exception malformed) when (malformed is not OutOfMemoryException)
         {
+            if (
+                recorded is not null
+                && !wasRefused
+                && run.NeedsOtherCode(malformed, request.Data.Span, type)
+            )
+            {
+                run.HoldForCode($"the request '{request.Name}'", malformed);
+                return null;
+            }
+
             error = malformed.Message;
         }
 

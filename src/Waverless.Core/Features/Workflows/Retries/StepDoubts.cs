@@ -26,6 +26,7 @@ internal static class StepDoubts
         failure switch
         {
             StepFailedException refusal => refusal.HasRun ? Doubt.Lost : Doubt.None,
+            HttpRequestException { StatusCode: { } status } when IsRefusal(status) => Doubt.None,
             _ when scope.HasReadKey => Doubt.Lost,
             InvocationRefusedException { Status: InvocationStatus.TimedOut } => Doubt.Lost,
 
@@ -43,6 +44,13 @@ internal static class StepDoubts
             Replies.Threw => Doubt.Threw,
             _ => Doubt.None,
         };
+
+    // With 409, a server also reports that a request with the same key is running or has succeeded.
+    private static bool IsRefusal(HttpStatusCode status) =>
+        status
+            is >= HttpStatusCode.BadRequest
+                and < HttpStatusCode.InternalServerError
+                and not (HttpStatusCode.RequestTimeout or HttpStatusCode.Conflict);
 
     private static bool IsLostResponse(Exception failure) =>
         failure

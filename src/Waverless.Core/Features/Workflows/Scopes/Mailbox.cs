@@ -1,16 +1,7 @@
 namespace Waverless.Workflows;
 
 /// <summary>Pairs the events of a run with its waits, in the order in which the events arrived.</summary>
-/// <param name="open">The open steps.</param>
-/// <param name="history">The history.</param>
-/// <param name="unreadable">Receives the events that a wait cannot read.</param>
-/// <param name="dead">Indexes of the events that are dead letters, which no code may read here.</param>
-internal sealed class Mailbox(
-    OpenSteps open,
-    List<HistoryItem> history,
-    UnreadableEvents unreadable,
-    int[] dead
-)
+internal sealed class Mailbox(WorkflowRun run)
 {
     private readonly Dictionary<string, Topic> _topics = [];
     private readonly HashSet<string> _unreadNames = [];
@@ -25,7 +16,7 @@ internal sealed class Mailbox(
         _topics
             .Values.SelectMany(topic => topic.Events)
             .Order()
-            .Select(one => history[one.Position]);
+            .Select(one => run.History[one.Position]);
 
     public IEnumerable<KeyValuePair<string, int>> Counts =>
         _unreadNames.Select(name => KeyValuePair.Create(name, _topics[name].Events.Count));
@@ -36,9 +27,9 @@ internal sealed class Mailbox(
     /// <summary>Adds the event at a position of the history.</summary>
     public void AddEvent(int position)
     {
-        var topic = TopicOf(unreadable.Unmark(position).Name);
+        var topic = TopicOf(run.Unreadable.Unmark(position).Name);
         topic.Events.Enqueue((position, _arrived++));
-        _unreadNames.Add(history[position].Name);
+        _unreadNames.Add(run.History[position].Name);
         Schedule(topic);
     }
 
@@ -64,22 +55,30 @@ internal sealed class Mailbox(
                 continue;
             }
 
-            var (_, index) = topic.Events.Dequeue();
-            var raised = history[position];
+            var (raised, index) = (run.History[position], topic.Events.Peek().Index);
+            var isDead = run.Setup.RejectedEvents.Contains(index);
+            var isAccepted = wait.Accepts(raised, isDead);
+            if (run.BlockedReason is not null)
+            {
+                // The event stays unread, and waits for other code.
+                return null;
+            }
+
+            topic.Events.Dequeue();
             if (topic.Events.Count == 0)
             {
                 _unreadNames.Remove(raised.Name);
             }
 
             Schedule(topic);
-            if (wait.Accepts(raised) && !dead.Contains(index))
+            if (isAccepted)
             {
                 _delivered++;
                 return (wait, raised);
             }
 
-            unreadable.Mark(position);
-            if (history[0].IsExact && !dead.Contains(index))
+            run.Unreadable.Mark(position);
+            if (run.IsExact && !isDead)
             {
                 (Rejected ??= []).Add(new(index, raised, wait.IgnoredReason!));
             }
@@ -91,7 +90,7 @@ internal sealed class Mailbox(
     private OpenStep? FirstWaitOf(Topic topic)
     {
         OpenStep? wait;
-        while (topic.Waits.TryPeek(out wait, out _) && !open.Contains(wait.Number))
+        while (topic.Waits.TryPeek(out wait, out _) && !run.Open.Contains(wait.Number))
         {
             topic.Waits.Dequeue();
         }

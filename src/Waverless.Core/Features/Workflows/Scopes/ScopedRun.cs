@@ -37,13 +37,15 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
 
     public override List<RejectedEvent>? RejectedEvents => _mailbox?.Rejected;
 
+    public override bool IsAbandoning => _isAbandoning || base.IsAbandoning;
+
     protected override bool IsCancellationRequested => _isRequested;
 
     protected override bool IsInCleanup => Scopes.Current.Top != Scopes.Root;
 
     protected override IEnumerable<HistoryItem> KeptEvents => _mailbox?.Unread ?? [];
 
-    private Mailbox Mailbox => _mailbox ??= new(Open, History, Unreadable, Setup.RejectedEvents);
+    private Mailbox Mailbox => _mailbox ??= new(this);
 
     private bool IsActive => BlockedReason is null && !HasEnded;
 

@@ -218,6 +218,7 @@ internal sealed class StepLoop(
                     : AcceptAsync(outcome)
             );
             await (end is { Writes: null, Middleware: not null } ? CommitHistoryAsync() : default);
+            MisfitSteps.Hold(run, end, outcome);
             return true;
         }
         catch (InvocationRefusedException) when (end.Writes?.Store is { IsConflicted: true })

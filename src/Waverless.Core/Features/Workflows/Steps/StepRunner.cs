@@ -417,7 +417,7 @@ internal sealed class StepRunner(
         var attempts = step.FailedAttempts + 1;
         var retry = turn.Call.Function.Retry;
         var isCancelled = attempt.Token.IsCancellationRequested && error != ErrorClass.TimedOut;
-        if (!isCancelled && scope.IsDatabaseUnreached)
+        if (!isCancelled && (scope.IsDatabaseUnreached || MisfitSteps.NeedsOtherCode(run, failure)))
         {
             return Deferral(step, Throttle.Default, text);
         }

@@ -51,7 +51,7 @@ internal sealed class TurnMemory(TurnContext turn, WorkflowDefinition definition
             KnownLookup = cached?.Lookup,
             AwaitsRecheck =
                 status is { State: WorkflowState.NeedsAttention }
-                && (status.HasCrashed || cached is { AwaitsRecheck: true }),
+                && (status.AwaitsRetry || cached is { AwaitsRecheck: true }),
 
             // Stores the workflow's status before the first step starts, so that callers can find the
             // workflow while that step runs.

@@ -157,7 +157,7 @@ internal sealed class TurnProgress(
     public void EndHold()
     {
         if (
-            journal.Status.HasCrashed
+            journal.Status.AwaitsRetry
             || (run is ScopedRun && journal.Status.State == WorkflowState.NeedsAttention)
         )
         {

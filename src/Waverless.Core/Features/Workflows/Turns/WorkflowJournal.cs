@@ -114,7 +114,7 @@ internal sealed class WorkflowJournal(
                     ? WorkflowState.Running
                     : WorkflowState.NeedsAttention,
                 Error = run.BlockedReason,
-                HasCrashed = false,
+                AwaitsRetry = run.AwaitsRetry,
                 Published = PublishedBy(run),
                 FailingStep = FailingStepOf(run),
                 UnreadEvents = UnreadOf(run),
@@ -138,7 +138,7 @@ internal sealed class WorkflowJournal(
             ChangedAt = turn.Now,
             FailingStep = status.WaitsFor is [] or ["start"] ? null : status.FailingStep,
             FailingCalls = status.HasEnded ? null : status.FailingCalls,
-            HasCrashed = status is { HasCrashed: true, State: WorkflowState.NeedsAttention },
+            AwaitsRetry = status is { AwaitsRetry: true, State: WorkflowState.NeedsAttention },
         };
         IsStatusOutdated = false;
         var key = WorkflowKeys.StatusOf(turn.Address.Function, turn.Id);

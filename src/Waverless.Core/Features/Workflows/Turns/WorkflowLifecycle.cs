@@ -47,7 +47,7 @@ internal sealed class WorkflowLifecycle(
 
         if (!run.HasEnded)
         {
-            if (run.HeldFrom is not null)
+            if (run is { HeldFrom: not null, AwaitsRetry: false })
             {
                 turn.Outbox.SendSelf(
                     new(WorkflowInputKind.Recheck),
@@ -186,7 +186,7 @@ internal sealed class WorkflowLifecycle(
             journal.Status with
             {
                 State = WorkflowState.NeedsAttention,
-                HasCrashed = true,
+                AwaitsRetry = true,
                 Error = error,
                 StackTrace = null,
                 WaitsFor = [],

@@ -126,11 +126,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         ).Ended;
     }
 
-    public Task<HistoryItem?> BeginWait(
-        string name,
-        TimeSpan? timeout,
-        Func<ReadOnlyMemory<byte>, string?>? refuse
-    )
+    public Task<HistoryItem?> BeginWait(string name, TimeSpan? timeout, EventCheck? refuse)
     {
         EnsureValidName(name, nameof(name));
         return run.Begin(
@@ -315,7 +311,11 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     }
 
     /// <summary>Adds the outcome of a request to the next commit.</summary>
-    public void Reply(RequestEvent request, Func<Workflow, RequestOutcome> outcome) =>
+    public void Reply(
+        RequestEvent request,
+        Func<Workflow, RequestOutcome> outcome,
+        bool refusesData
+    ) =>
         run.Begin(
             HistoryKind.Write,
             request.Name + RequestEvent.ReplySuffix,
@@ -327,7 +327,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 turn.Outbox.Hold(item.Step, batch);
                 turn.SignalAfterCommit(id, item.Step);
                 journal.MustSave = true;
-                return item with { Type = id };
+                return item with { Type = id, RefusesData = refusesData };
             }
         );
 

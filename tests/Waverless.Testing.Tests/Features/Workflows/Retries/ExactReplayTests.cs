@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using CsCheck;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Functions;
 using Waverless.Workflows;
 
 namespace Waverless.Testing.Workflows.Retries;
@@ -67,13 +68,38 @@ public sealed class ExactReplayTests
     )
     {
         // The order itself has three members.
-        var counts = Enumerable
-            .Range(0, 128 - 3 + excess)
-            .ToDictionary(key => $"{key}");
+        var counts = Enumerable.Range(0, 128 - 3 + excess).ToDictionary(key => $"{key}");
 
         var state = await ReplayAsync(
             flow => Send(flow, "detached", new Order("", [], counts)),
             flow => Send(flow, "detached", new LaterOrder("", [], counts))
+        );
+
+        Assert.Equal(expected, state);
+    }
+
+    [Theory]
+    [InlineData("renamed", WorkflowState.Succeeded)]
+    [InlineData("renamed with another value", WorkflowState.NeedsAttention)]
+    [InlineData("set", WorkflowState.Succeeded)]
+    [InlineData("list", WorkflowState.NeedsAttention)]
+    public async Task A_former_name_and_the_order_of_a_set_are_no_difference(
+        string change,
+        WorkflowState expected
+    )
+    {
+        int[] items = [2, 1];
+        (object Before, object After) inputs = change switch
+        {
+            "renamed" => (new Line(1), new RenamedLine(1)),
+            "renamed with another value" => (new Line(1), new RenamedLine(2)),
+            "set" => (items, new SortedSet<int>(items)),
+            _ => ((object)items, (object)items.Order().ToList()),
+        };
+
+        var state = await ReplayAsync(
+            flow => Send(flow, "call", inputs.Before),
+            flow => Send(flow, "call", inputs.After)
         );
 
         Assert.Equal(expected, state);
@@ -182,6 +208,9 @@ public sealed class ExactReplayTests
     }
 
     private sealed record Line(int Item);
+
+    [FormerMember("Item", nameof(Article))]
+    private sealed record RenamedLine(int Article);
 
     private sealed record Order(string Text, Line[] Lines, Dictionary<string, int> Counts);
 

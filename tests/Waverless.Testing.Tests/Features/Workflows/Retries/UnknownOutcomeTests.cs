@@ -26,6 +26,9 @@ public sealed class UnknownOutcomeTests : IAsyncDisposable
     [InlineData("timeout", "none", true)]
     [InlineData("connection", "none", true)]
     [InlineData("status 400", "none", false)]
+    [InlineData("status 400", "key", false)]
+    [InlineData("status 400", "guid", false)]
+    [InlineData("status 409", "key", true)]
     [InlineData("other", "none", false)]
     [InlineData("other", "key", true)]
     [InlineData("other", "guid", true)]
@@ -42,6 +45,7 @@ public sealed class UnknownOutcomeTests : IAsyncDisposable
             "timeout" => new TimeoutException(),
             "connection" => new InvalidOperationException("", new HttpRequestException()),
             "status 400" => new HttpRequestException("", null, HttpStatusCode.BadRequest),
+            "status 409" => new HttpRequestException("", null, HttpStatusCode.Conflict),
             "refusal" => new StepFailedException("Declined."),
             _ => new InvalidOperationException(),
         };
