@@ -63,7 +63,7 @@ public sealed class ReplayCheckTests : IDisposable
             line => Assert.Matches("app/a .*step 'pay', follows 2 ids", line),
             line => Assert.Matches("app/b .*step 'pay', follows 2 ids", line)
         );
-        Assert.Equal(2, _replays);
+        Assert.Equal(1, _replays);
     }
 
     [FullRunFact]
