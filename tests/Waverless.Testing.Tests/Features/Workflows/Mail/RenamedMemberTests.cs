@@ -51,7 +51,7 @@ public sealed class RenamedMemberTests
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    [ExpectsLog(LogId.DeadLetter, LogId.EventsUnread)]
+    [ExpectsLog(LogId.DeadLetter, LogId.EventsUnread, LogId.StepsRefused)]
     public async Task The_end_of_a_held_run_makes_the_event_a_dead_letter(
         bool isEarly,
         bool cancels
@@ -143,7 +143,7 @@ public sealed class RenamedMemberTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [ExpectsLog(LogId.StepRetried)]
+    [ExpectsLog(LogId.StepRetried, LogId.DeadLetter, LogId.EventsUnread)]
     public async Task A_step_holds_the_run_until_a_retry_and_uses_no_attempt(bool cancels)
     {
         await using var flow = await StartAsync(ReadInStepAsync<Renamed>);
@@ -182,6 +182,7 @@ public sealed class RenamedMemberTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_run_that_cannot_read_a_result_can_be_cancelled()
     {
         await using var flow = await StartAsync(
