@@ -142,7 +142,7 @@ public sealed class ReusedKeyTests : IAsyncLifetime
         await _host.Store("app").EnqueueTextAsync(function, "a2");
 
         Assert.Equal(["a2"], await LettersAsync());
-        Assert.Equal(2, _host.Invocations.Of($"app/{function}").Count);
+        Assert.Single(_host.FailedInvocations.Of($"app/{function}"));
     }
 
     [Theory]
