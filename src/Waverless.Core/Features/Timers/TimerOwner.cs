@@ -50,9 +50,9 @@ internal sealed class TimerOwner(EventParts parts) : IEventOwner, IJobSource
             return new();
         }
 
-        // A replayed dead letter keeps its id, but has no cascade.
+        // A replayed dead letter keeps its id, but has no cascade, like an event that waits for code.
         if (
-            pending.Record.Cascade.Depth == 0
+            pending is { Record.Cascade.Depth: 0, Reruns: not { Reason.NeedsOtherCode: true } }
             || parts.Catalog.Current.Apps.GetValueOrDefault(home.App)?.Partitions is not { } layout
         )
         {

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Functions;
@@ -128,6 +129,36 @@ public sealed class TimerJobTests : JobHost
         await Host.AdvanceAsync(TimeSpan.FromHours(2));
 
         Assert.Equal(JobState.Succeeded, (await FindAsync(started.Id)).State);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [ExpectsLog(LogId.EventWaitsForCode)]
+    public async Task A_corrected_timer_cancels_its_job_that_waits_for_code(bool isKeyed)
+    {
+        var timers = isKeyed ? Host.Services.GetRequiredKeyedService<ITimers>("library") : Timers;
+        var corrected = isKeyed
+            ? ShelfJobs.Sort(12).ToTimer("t", EachMinute)
+            : ScannerJobs.ScanAsync(7).ToTimer("t", EachMinute);
+        var payload = Encoding.UTF8.GetString(corrected.Payload.Span)[..^1] + ",\"dryRun\":true}";
+        await timers.SetAsync(
+            new NamedTimer("t", corrected.Function, EachMinute)
+            {
+                Payload = Encoding.UTF8.GetBytes(payload),
+            }
+        );
+        await Assert.ThrowsAsync<FailedEventsException>(() =>
+            Host.AdvanceAsync(EachMinute.Interval!.Value)
+        );
+        var waiting = (await timers.GetLastJobAsync("t"))!;
+        Assert.Equal(JobState.Retrying, (await FindAsync(waiting.Id)).State);
+
+        await timers.SetAsync(corrected);
+        await Host.AdvanceAsync(TimeSpan.FromMinutes(2));
+
+        Assert.Equal(JobState.Cancelled, (await FindAsync(waiting.Id)).State);
+        Assert.Equal(2, Runs.Count);
     }
 
     [Fact]

@@ -128,7 +128,10 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
         in InvocationResult result
     ) => records.Complete(change, function, result);
 
-    /// <summary>Returns whether the source of a job has ended before the job's first attempt.</summary>
+    /// <summary>
+    /// Returns whether the source of a job has ended before the job's first attempt, or while the job waits
+    /// for other code.
+    /// </summary>
     private async ValueTask<bool> IsWithdrawnAsync(FunctionLane lane, PendingEvent pending)
     {
         if (
@@ -141,7 +144,11 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
 
         var id = new JobId(pending.Job!.Key, lane.Partition.Id);
         var (job, _) = await runs.ReadAsync(id, CancellationToken.None);
-        return job is { State: JobState.Waiting, Details.Attempts.IsEmpty: true };
+        return job is { State: JobState.Waiting, Details.Attempts.IsEmpty: true }
+            || (
+                job is { State: JobState.Retrying }
+                && pending.Reruns is { Reason.NeedsOtherCode: true }
+            );
     }
 
     /// <summary>Returns the result that delays or fails a job before its first run. Otherwise null.</summary>
