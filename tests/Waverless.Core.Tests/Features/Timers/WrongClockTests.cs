@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Kv;
 
 namespace Waverless.Timers;
@@ -67,6 +68,49 @@ public sealed class WrongClockTests
             [3 * 3_600_000, 27 * 3_600_000, 51 * 3_600_000, 75 * 3_600_000],
             story.RanMs.Order()
         );
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [ExpectsLog(LogId.ClockSetBack, LogId.ClockWasAhead)]
+    public void A_clock_that_was_ahead_of_the_last_date_does_not_end_a_timer(
+        bool isCron,
+        bool hasStart
+    )
+    {
+        var story = new TimerStory();
+        var hourly = isCron
+            ? FunctionTimer.ByCron("0 * * * *")
+            : FunctionTimer.Every(TimeSpan.FromHours(1));
+        var when = hourly with
+        {
+            StartsAt = hasStart ? story.Began.AddHours(1) : null,
+            EndsAt = story.Began.AddMinutes(270),
+        };
+        story.Sim.Run(async () =>
+        {
+            var node = await story.Sim.BootAsync();
+            await node.Store("app")
+                .CommitAsync(new KvBatch().SetTimer(new NamedTimer("t", "tick", when)));
+            await story.Sim.DelayAsync(1_000);
+            node.Crash();
+            story.Sim.Time.AdjustTime(story.Sim.Time.GetUtcNow() + Day);
+            node = await story.Sim.BootAsync();
+            await story.Sim.DelayAsync(5_000);
+            Assert.Single(story.Ran);
+            node.Crash();
+            story.Sim.Time.AdjustTime(story.Sim.Time.GetUtcNow() - Day);
+            await story.Sim.BootAsync();
+            await PassAsync(story, TimeSpan.FromHours(7));
+        });
+
+        // Only a cron timer omits the occurrence for which it has fired early.
+        long[] hours = isCron ? [4, 1, 2, 3] : [4, 1, 2, 3, 4];
+        Assert.Equal(hours, story.RanMs.Select(ms => ms / 3_600_000));
+        Assert.Equal(story.RanMs.Distinct(), story.RanMs);
     }
 
     [Fact]

@@ -42,12 +42,7 @@ internal sealed class ClockCorrection(
     /// </summary>
     public TimerRecord? Correct(TimerRecord timer)
     {
-        if (
-            timer.When.At is not null
-            || timer.NextMs <= note.NowMs
-            || timer.NextMs == TimerRecord.NeverMs
-            || timer.When.StartsAt?.ToUnixTimeMilliseconds() > note.NowMs
-        )
+        if (timer.OnlyMs is not null || timer.NextMs <= note.NowMs)
         {
             return null;
         }
@@ -74,7 +69,8 @@ internal sealed class ClockCorrection(
         var firstMs = FirstFired(timer, schedule, next);
         if (firstMs <= next)
         {
-            WaitUntilMs = Math.Max(WaitUntilMs, timer.NextMs);
+            var resumesMs = timer.NextMs == TimerRecord.NeverMs ? 0 : timer.NextMs;
+            WaitUntilMs = Math.Max(WaitUntilMs, resumesMs);
             return null;
         }
 
@@ -95,14 +91,21 @@ internal sealed class ClockCorrection(
     /// </remarks>
     private TimerRecord? CorrectInterval(TimerRecord timer, long intervalMs)
     {
-        if (timer.NextMs <= note.NowMs + intervalMs)
+        var startMs = timer.When.StartsAt?.ToUnixTimeMilliseconds();
+        var (earliestMs, latestMs) =
+            startMs > note.NowMs
+                ? (startMs.Value, startMs.Value)
+                : (note.NowMs + 1, note.NowMs + intervalMs);
+        if (timer.NextMs <= latestMs)
         {
             return null;
         }
 
-        var next = Math.Clamp(timer.NextMs - note.AheadMs, note.NowMs + 1, note.NowMs + intervalMs);
-        next += (timer.NextMs - next) % intervalMs == 0 ? 1 : 0;
-        return timer with { NextMs = next };
+        var next = Math.Clamp(timer.NextMs - note.AheadMs, earliestMs, latestMs);
+        var scheduledMs = timer.NextMs == TimerRecord.NeverMs ? startMs : timer.NextMs;
+        next += (scheduledMs - next) % intervalMs == 0 ? 1 : 0;
+        var hasEnded = next > timer.When.EndsAt?.ToUnixTimeMilliseconds();
+        return hasEnded ? null : timer with { NextMs = next };
     }
 
     /// <summary>
