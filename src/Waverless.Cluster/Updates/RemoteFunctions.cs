@@ -28,6 +28,12 @@ internal sealed class RemoteFunctions(ClusterApps apps, EventPlacer placer) : IR
     public bool RunsNewer(string app, string version, string own) =>
         apps.RunsNewer(app, version, own);
 
+    public bool RunsAsOtherProgram(string app, string version) =>
+        apps.Roster is { Self: var self } roster
+        && roster.Nodes.Any(node =>
+            node.IsLive && node.Find(app)?.Version == version && node.IsOtherProgramThan(self, app)
+        );
+
     public async ValueTask<RemoteRun?> RunAsync(
         FunctionAddress function,
         PendingEvent pending,

@@ -10,6 +10,9 @@ internal sealed partial class AppTimers
 {
     private const int GroupAttemptsMax = 20;
 
+    /// <summary>Name of this node's program. Null if the node shares no database.</summary>
+    private string? Program => commits.Queues.Remote?.Program;
+
     public async ValueTask<bool> SetGroupAsync(
         string group,
         IEnumerable<NamedTimer> timers,
@@ -153,7 +156,8 @@ internal sealed partial class AppTimers
             foreach (var (name, entry) in chunk.Zip(entries))
             {
                 var (_, value, number, _) = entry ?? default;
-                var stored = TimerRecord.Decode(value.Span)?.Group;
+                var old = TimerRecord.Decode(value.Span);
+                var stored = old?.Group;
                 if (stored?.Name == group && IsNewer(stored.Version, version))
                 {
                     return null;
@@ -171,9 +175,10 @@ internal sealed partial class AppTimers
                 if (wanted.TryGetValue(name, out var timer))
                 {
                     ThrowIfOfOtherGroup(name, stored, group);
-                    batch.SetTimerOfGroup(timer, new(group, version));
+                    ThrowIfOfOtherProgram(name, old, group);
+                    batch.SetTimerOfGroup(timer, new(group, version), Program);
                 }
-                else if (stored?.Name == group)
+                else if (stored?.Name == group && !IsOfOtherProgram(old!))
                 {
                     batch.DeleteTimer(name);
                 }
@@ -189,6 +194,35 @@ internal sealed partial class AppTimers
         version is not null
         && own is not null
         && commits.Queues.Remote?.RunsNewer(app, version, own) == true;
+
+    private bool HasOtherProgramName(TimerRecord timer) =>
+        timer.Program is not null && Program is not null && timer.Program != Program;
+
+    private bool IsOfOtherProgram(TimerRecord timer) =>
+        HasOtherProgramName(timer)
+        || (
+            timer.Group?.Version is { } version
+            && commits.Queues.Remote?.RunsAsOtherProgram(app, version) == true
+        );
+
+    /// <summary>Refuses to replace another program's timer, unless this program has its function.</summary>
+    private void ThrowIfOfOtherProgram(string timer, TimerRecord? stored, string group)
+    {
+        if (
+            stored is not null
+            && HasOtherProgramName(stored)
+            && !commits.Catalog.TryFind(app, stored.Function, out _)
+        )
+        {
+            throw new KvWriteException(
+                CommitResult.Rejected(
+                    CommitRejection.NotDeliverable,
+                    $"The group '{group}' was not set, because the timer '{timer}' belongs to the program "
+                        + $"'{stored.Program}'. Rename the timer, or first delete it."
+                )
+            );
+        }
+    }
 
     private static void ThrowIfOfOtherGroup(string timer, TimerGroup? stored, string group)
     {

@@ -55,7 +55,9 @@ public interface ITimers
     /// <exception cref="ArgumentException">
     /// The name is invalid, there are too many timers, or two of them have the same name.
     /// </exception>
-    /// <exception cref="KvWriteException">A timer is rejected, or belongs to another group.</exception>
+    /// <exception cref="KvWriteException">
+    /// A timer is rejected, or belongs to another group or program.
+    /// </exception>
     ValueTask<bool> SetGroupAsync(
         string group,
         IEnumerable<NamedTimer> timers,

@@ -142,6 +142,49 @@ public sealed class SeveralProgramsTests
             Assert.Equal(["a", "b"], (await ListAsync(old)).Select(one => one.Timer.Name));
         });
 
+    [Theory]
+    [InlineData("worker", "import", false)]
+    [InlineData("worker", "import", true)]
+    [InlineData("worker", "tick", false)]
+    [InlineData("site", "import", false)]
+    public void A_group_ends_no_timer_of_another_program(
+        string program,
+        string function,
+        bool isDown
+    ) =>
+        _hosts.Run(async () =>
+        {
+            var site = await StartAsync("site", App("1", "tick"));
+            Assert.True(await SetGroupAsync(site, "a"));
+            var other = await StartAsync(program, App("2", function));
+            await (isDown ? _hosts.StopAsync(site) : Task.CompletedTask);
+            await _hosts.SettleAsync();
+
+            Assert.True(await SetGroupOfAsync(other, function, "b", "c"));
+            Assert.True(await SetGroupOfAsync(other, function, "c"));
+
+            Assert.Equal(["a", "c"], (await ListAsync(other)).Select(one => one.Timer.Name));
+        });
+
+    [Fact]
+    public void A_group_replaces_the_timer_of_another_program_only_if_it_has_its_function() =>
+        _hosts.Run(async () =>
+        {
+            Assert.True(await SetGroupAsync(await StartAsync("site", App("1", "tick")), "a"));
+            var worker = await StartAsync("worker", App("2", "import"));
+            var renamed = await StartAsync("renamed", App("3", "tick"));
+            await _hosts.SettleAsync();
+
+            var refused = await Assert.ThrowsAsync<Kv.KvWriteException>(() =>
+                SetGroupOfAsync(worker, "import", "a")
+            );
+            Assert.Contains("belongs to the program 'site'", refused.Message);
+
+            Assert.True(await SetGroupAsync(renamed, "a"));
+            Assert.True(await SetGroupAsync(renamed));
+            Assert.Empty(await ListAsync(renamed));
+        });
+
     private static TestApp App(string code, string? function = null) =>
         new TestApp("jobs") { Code = code }.Function(
             function ?? $"of_{code}",
@@ -153,11 +196,18 @@ public sealed class SeveralProgramsTests
         host.On(async () => await host.Node.Timers("jobs").ListAsync());
 
     private static Task<bool> SetGroupAsync(ClusterSimNode host, params string[] names) =>
-        host.On(async () =>
-            await host
-                .Node.Timers("jobs")
-                .SetGroupAsync("g", names.Select(name => TimerStory.Every(3_600_000, name)))
-        );
+        SetGroupOfAsync(host, "tick", names);
+
+    private static Task<bool> SetGroupOfAsync(
+        ClusterSimNode host,
+        string function,
+        params string[] names
+    )
+    {
+        var hourly = FunctionTimer.Every(TimeSpan.FromHours(1));
+        var timers = names.Select(name => new NamedTimer(name, function, hourly));
+        return host.On(async () => await host.Node.Timers("jobs").SetGroupAsync("g", timers));
+    }
 
     /// <summary>Replaces the hosts of programs with versions that have up to two timers.</summary>
     private void RunUpdates((int Program, int Timers, bool StopsFirst)[] updates, bool hasNames) =>

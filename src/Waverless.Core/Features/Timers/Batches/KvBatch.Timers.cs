@@ -18,8 +18,8 @@ public sealed partial class KvBatch
         return Add(new TimerChange(timer.Name, timer));
     }
 
-    internal KvBatch SetTimerOfGroup(NamedTimer timer, TimerGroup group) =>
-        Add(new TimerChange(timer.Name, timer) { Group = group });
+    internal KvBatch SetTimerOfGroup(NamedTimer timer, TimerGroup group, string? program) =>
+        Add(new TimerChange(timer.Name, timer) { Group = group, Program = program });
 
     /// <summary>
     /// Deletes a timer that was set by code. Has no effect if the timer does not exist.

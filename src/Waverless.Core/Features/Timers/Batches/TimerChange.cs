@@ -14,6 +14,9 @@ internal sealed record TimerChange(string Name, NamedTimer? Timer) : RecordChang
     /// <inheritdoc cref="TimerRecord.Group"/>
     public TimerGroup? Group { get; init; }
 
+    /// <inheritdoc cref="TimerRecord.Program"/>
+    public string? Program { get; init; }
+
     public override PlannedRun? Starts =>
         Timer is null ? null : new(Timer.Function, Timer.Payload, Repeats: Timer.When.At is null);
 
@@ -125,6 +128,7 @@ internal sealed record TimerChange(string Name, NamedTimer? Timer) : RecordChang
             Payload = timer.Payload,
             PartitionKey = scope ?? RecordedKey(function.App, timer, key),
             Group = Group,
+            Program = Program,
             Context = function.ContextFor(context.Named(FairnessKey), key).For(scope).Lasting,
         };
         Set(commit, stored, record, nowMs);

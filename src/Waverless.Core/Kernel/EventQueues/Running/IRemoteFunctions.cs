@@ -36,6 +36,9 @@ internal interface IRemoteFunctions
     /// <param name="own">Hash of this node's version.</param>
     bool RunsNewer(string app, string version, string own);
 
+    /// <summary>Returns whether a running node of another program has a version of an app.</summary>
+    bool RunsAsOtherProgram(string app, string version);
+
     /// <summary>Runs an event on a node that has its function.</summary>
     /// <param name="function">Function to run.</param>
     /// <param name="pending">The event. This method sets its <c>MayHaveDuplicate</c> property.</param>
