@@ -147,6 +147,7 @@ public sealed class SeveralProgramsTests
     [InlineData("worker", "import", true)]
     [InlineData("worker", "tick", false)]
     [InlineData("site", "import", false)]
+    [ExpectsLog(LogId.FunctionMissing)]
     public void A_group_ends_no_timer_of_another_program(
         string program,
         string function,
