@@ -382,7 +382,7 @@ public sealed class SendOrderTests
             )
             .Function(
                 "write",
-                f => f.OnMessage().Sends("a/take").Commit(CommitMode.Immediate),
+                f => f.OnMessage().Writes("x").Sends("a/take").Commit(CommitMode.Immediate),
                 call => call.CommitAsync(Indirect("a", int.Parse(call.Text)))
             )
             .Function("send", f => f.Post().Sends("a/take").Commit(CommitMode.Atomic), SendAsync);
