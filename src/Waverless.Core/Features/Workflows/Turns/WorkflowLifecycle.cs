@@ -283,7 +283,8 @@ internal sealed class WorkflowLifecycle(
     /// </returns>
     public List<HistoryItem> Rewind(List<HistoryItem> waiting)
     {
-        ReportIfUncompensated();
+        // The request of a retry has already reopened the status, which hides a failed compensation.
+        RequestRecount();
         journal.Status = journal.Status with
         {
             State = WorkflowState.Running,
@@ -366,8 +367,12 @@ internal sealed class WorkflowLifecycle(
             }
         );
         journal.Records.Rewrite();
-        ReportIfUncompensated();
         var ended = journal.Status;
+        if (ended.HasFailedCompensation)
+        {
+            RequestRecount();
+        }
+
         Unanswered = UnansweredRequests.Find(journal);
         turn.Host.OnCommitted(() => ReportEnd(ended, error));
         HasEnded = true;
@@ -426,7 +431,7 @@ internal sealed class WorkflowLifecycle(
     /// <summary>Lets an ended run expire. Its parent and its children already know of its end.</summary>
     private void GiveUpCompensation(string reason)
     {
-        ReportIfUncompensated();
+        RequestRecount();
         journal.Put(
             journal.Status with
             {
@@ -439,16 +444,11 @@ internal sealed class WorkflowLifecycle(
         HasEnded = true;
     }
 
-    /// <summary>Makes health count again after a change of a run with a failed compensation.</summary>
-    private void ReportIfUncompensated()
-    {
-        if (journal.Status.HasFailedCompensation)
-        {
-            turn.Host.OnCommitted(() =>
-                turn.Host.Reports.UncompensatedChangedMs = turn.Host.Records.NowMs
-            );
-        }
-    }
+    /// <summary>Makes health count the runs with a failed compensation again.</summary>
+    private void RequestRecount() =>
+        turn.Host.OnCommitted(() =>
+            turn.Host.Reports.UncompensatedChangedMs = turn.Host.Records.NowMs
+        );
 
     private HistoryItem RetriedStart(HistoryItem start) =>
         start with
