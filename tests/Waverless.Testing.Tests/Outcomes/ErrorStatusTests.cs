@@ -78,8 +78,8 @@ public sealed class ErrorStatusTests : IAsyncLifetime
         var jobs = await Answers()
             .ToAsyncEnumerable()
             .Select(
-                async (Answer one, CancellationToken _) =>
-                    (one, await Jobs.EnqueueTextAsync("app/answer", $"{one}"))
+                async (Answer one, CancellationToken ct) =>
+                    (one, await Jobs.EnqueueTextAsync("app/answer", $"{one}", ct: ct))
             )
             .ToListAsync();
 
