@@ -33,7 +33,13 @@ public sealed class ResponseTests
     private readonly ResponseShapes _shapes = new();
 
     [FullRunFact]
-    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew, LogId.EventsUnread)]
+    [ExpectsLog(
+        LogId.EventFailed,
+        LogId.DeadLetter,
+        LogId.FunctionThrew,
+        LogId.EventsUnread,
+        LogId.EventLate
+    )]
     public async Task Every_json_response_matches_the_api_description()
     {
         await using (var node = await StartAsync())
