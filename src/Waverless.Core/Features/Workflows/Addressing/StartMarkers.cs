@@ -33,6 +33,14 @@ internal sealed partial class StartMarkers(AppCatalog catalog, TimeSpan retentio
     public static byte[] TerminationOf(string function, string id) =>
         [.. KeyOf(function, id, false), .. "end"u8];
 
+    /// <summary>Returns whether a marker has the time and the input of a start.</summary>
+    public static bool IsMarkerOf(EventRecord marker, EventRecord start) =>
+        marker.CreatedMs == start.CreatedMs
+        && (
+            ReusedIds.OfMarker(marker.Payload.Span) is not { } hash
+            || hash == ReusedIds.HashOf(start.Payload)
+        );
+
     /// <summary>Adds a marker to a commit if the event is a start, or a termination with its run.</summary>
     /// <remarks>The store skips a repeated event but not its marker, so a check must follow.</remarks>
     public void Add(Commit commit, OutboxTarget target, EventRecord record, bool mayRepeat = false)

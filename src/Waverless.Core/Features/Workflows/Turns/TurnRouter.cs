@@ -126,10 +126,12 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         }
 
         // The revisions of different partitions cannot be compared.
-        var markedMs = EventRecord.Decode(marker.Value.Span)?.CreatedMs ?? 0;
+        var marked = EventRecord.Decode(marker.Value.Span);
+        var markedMs = marked?.CreatedMs ?? 0;
         var hasMoved =
             at != here || (layout.Former is [var former, ..] && markedMs <= former.EndedMs);
-        if (hasMoved ? markedMs < message.CreatedMs + (isStart ? 1 : 0) : marker.Number <= revision)
+        var isOwn = isStart && marked is not null && StartMarkers.IsMarkerOf(marked, message);
+        if (hasMoved ? markedMs < message.CreatedMs || isOwn : marker.Number <= revision)
         {
             var commit = at == here ? turn.Outbox.Batch.Commit : new();
             commit.DeleteIfRevision(key, marker.Number, KeyArea.System);
