@@ -16,8 +16,11 @@ public sealed class FailedEventsException : Exception
         IReadOnlyList<Workflow> workflows,
         IReadOnlyList<string>? waiting = null
     )
-        : base(Describe(letters, workflows, waiting ?? [])) =>
-        (DeadLetters, Workflows) = (letters, workflows);
+        : base(Describe(letters, workflows, waiting ?? []))
+    {
+        DeadLetters = letters;
+        Workflows = workflows;
+    }
 
     /// <summary>The events that have failed.</summary>
     public IReadOnlyList<DeadLetter> DeadLetters { get; }

@@ -77,7 +77,8 @@ public sealed class TimerGroupTests
     public void Each_partition_key_has_its_own_groups() =>
         _story.Sim.Run(async () =>
         {
-            (_story.App.Partitions, _story.App.IsKeyed) = (2, true);
+            _story.App.Partitions = 2;
+            _story.App.IsKeyed = true;
             var timers = (await _story.Sim.BootAsync()).Node.Timers("app");
             foreach (var key in new[] { "a", "ab", "b" })
             {

@@ -251,7 +251,8 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
         if (BlockedReason is null && !HasEnded)
         {
             Block(reason);
-            (HeldFrom, AwaitsRetry) = (DivergedAt, true);
+            HeldFrom = DivergedAt;
+            AwaitsRetry = true;
         }
     }
 

@@ -145,7 +145,8 @@ internal sealed class StepRunner(
                 throw unstored;
             }
 
-            (outcome, hasResult) = (OutcomeOf(step, scope, result), true);
+            outcome = OutcomeOf(step, scope, result);
+            hasResult = true;
             Runtime.FailedUnit.ThrowIfIn(scope.Store?.Host);
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
             {
