@@ -76,6 +76,9 @@ internal static class NodeFactory
             new NodeParts
             {
                 Engine = engine,
+                Scratch = engine.As<MemoryStorageEngine>() is null
+                    ? new ScratchFolder(services.GetRequiredService<NodeFolders>().Scratch)
+                    : new MemoryScratchFiles(),
                 Entities = services.GetRequiredService<EntityCatalog>(),
                 Runtimes = HostExtensions.RuntimesOf(services, options.GuestThreadsMax),
                 Confinements = new(services.GetServices<ConfinementRule>()),

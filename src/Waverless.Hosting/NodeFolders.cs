@@ -28,6 +28,7 @@ internal sealed class NodeFolders : IDisposable
         "files",
         "compiled",
         "processes",
+        "scratch",
         "script-usage",
         "kept-copies",
         "audit.jsonl",
@@ -116,6 +117,9 @@ internal sealed class NodeFolders : IDisposable
 
     /// <summary>Folder with the files of apps that run as processes.</summary>
     public string Processes => Path.Combine(_root, "processes");
+
+    /// <summary>Folder with the intermediate data of functions.</summary>
+    public string Scratch => Path.Combine(_root, "scratch");
 
     /// <summary>Folder for usage that is not yet in the store. Null without a data folder.</summary>
     public string? ScriptUsage { get; }

@@ -23,6 +23,9 @@ internal sealed record NodeParts
 {
     public required IStorageEngine Engine { get; init; }
 
+    /// <summary>Files for the intermediate data of functions.</summary>
+    public IScratchFiles Scratch { get; init; } = new MemoryScratchFiles();
+
     public required IReadOnlyList<IFunctionRuntime> Runtimes { get; init; }
 
     public ConfinementRules Confinements { get; init; } = new([]);

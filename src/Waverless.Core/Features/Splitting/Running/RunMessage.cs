@@ -9,6 +9,8 @@ internal sealed record StageTask
 {
     public required RunId Run { get; init; }
 
+    public RunFormat Format { get; init; }
+
     public required string Function { get; init; }
 
     /// <summary>Number of the part or share, starting at 0.</summary>

@@ -21,12 +21,24 @@ internal sealed record RunStep(
     int Done = 0
 );
 
+/// <summary>How a run keeps its data. The values are part of the stored format.</summary>
+internal enum RunFormat
+{
+    /// <summary>A run from before 2.0.0, whose parts and shares are values in the store.</summary>
+    Values = 0,
+
+    /// <summary>Parts are ranges of blobs or objects, and shares are ranges of scratch files.</summary>
+    Files = 1,
+}
+
 /// <summary>The stored state of a run. After its creation, only the coordinator changes it.</summary>
 internal sealed class RunRecord
 {
     public static readonly TimeSpan Retention = TimeSpan.FromDays(7);
 
     public required RunId Id { get; init; }
+
+    public RunFormat Format { get; init; }
 
     /// <summary>Identifies the stored value that is split, and its boundaries. Null for an upload.</summary>
     public string? Source { get; init; }
@@ -82,6 +94,7 @@ internal sealed class RunRecord
         new()
         {
             Run = Id,
+            Format = Format,
             Function = Steps[step].Function,
             Number = number,
             Slot = step == 0 ? (FirstSlot + number) % SplitKeys.PartSlots : number,

@@ -48,6 +48,7 @@ internal sealed class RunStore(
         return new()
         {
             Id = new(function.Name, name ?? token, token),
+            Format = RunFormat.Files,
             Source = source,
             FirstSlot = Shuffle.ShareOf(Encoding.UTF8.GetBytes(token), SplitKeys.PartSlots),
             Steps = [.. steps],
