@@ -216,6 +216,7 @@ internal sealed class NodeExecution
         }
 
         plugins.Add(new EvictableRuns());
+        plugins.Add(new TaskWatch(splits));
         plugins.Add(new SplitExpansion(parts.Threads.Slots), new SplitInterceptor(splits), splits);
         plugins.Add(
             new ManagedBatches(),

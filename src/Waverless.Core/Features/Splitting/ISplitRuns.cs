@@ -9,7 +9,8 @@ namespace Waverless.Splitting;
 /// <remarks>
 /// Each <c>function</c> is the address of the function that splits, such as <c>index/map</c>. The methods
 /// join no transaction. They throw <see cref="InvocationRefusedException"/> if the function does not exist
-/// or does not split, if a name is not valid, or if the store is unavailable.
+/// or does not split, if a name is not valid, or if the store is unavailable. In an app with tenants, the
+/// methods use the runs of the calling code's tenant. Code across tenants can only list the runs of all.
 /// </remarks>
 public interface ISplitRuns
 {
@@ -51,6 +52,26 @@ public interface ISplitRuns
     /// <param name="name">Name of the run.</param>
     /// <param name="ct">Ends the wait. The run continues.</param>
     ValueTask<SplitRun> WaitAsync(string function, string name, CancellationToken ct = default);
+
+    /// <summary>Opens the result of the latest run with a name: the responses of its last function.</summary>
+    /// <remarks>
+    /// <para>
+    /// The responses follow each other in the order of the shares or parts. If a response does not end with
+    /// a line feed, one is added before the next, except for a function that splits by a delimiter or a
+    /// record size and that no function gathers. The stream cannot seek.
+    /// </para>
+    /// <para>
+    /// The stream never returns bytes of another run. A read throws <see cref="IOException"/> if a later run
+    /// or other code has replaced an output, or if the store is unavailable.
+    /// </para>
+    /// </remarks>
+    /// <param name="function">Address of the function.</param>
+    /// <param name="name">Name of the run.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    /// <exception cref="InvocationRefusedException">
+    /// <c>NotFound</c>: no run with this name is kept. <c>Conflict</c>: the run has not succeeded.
+    /// </exception>
+    ValueTask<Stream> OpenResultAsync(string function, string name, CancellationToken ct = default);
 
     /// <summary>Requests that a run ends. Returns false if no such run is receiving or running.</summary>
     /// <remarks>

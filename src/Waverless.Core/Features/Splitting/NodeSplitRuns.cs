@@ -2,12 +2,13 @@ using System.Collections.Specialized;
 using System.Globalization;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using System.Web;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Splitting;
 
@@ -18,15 +19,10 @@ internal sealed class NodeSplitRuns(
     ulong bootId
 ) : ISplitRuns, IUploadReceiver
 {
-    private static readonly Backoff PollDelays = new(
-        TimeSpan.FromMilliseconds(10),
-        TimeSpan.FromMilliseconds(250)
-    );
-
     private long _lastRun;
 
-    public RunStore StoreOf(AppManifest app, FunctionManifest function) =>
-        new(stores(app.Name), app, function, delays, NextToken);
+    public RunStore StoreOf(DeployedApp app, FunctionManifest function, string? tenant) =>
+        new(stores(app.Manifest.Name), app, function, tenant, delays, NextToken);
 
     public async ValueTask<SplitRun> StartAsync(
         string function,
@@ -54,30 +50,46 @@ internal sealed class NodeSplitRuns(
     public IAsyncEnumerable<SplitRun> ListAsync(string function, CancellationToken ct = default) =>
         ListAsync(function, after: null, ct);
 
-    /// <summary>Returns the runs whose names follow a name, or all runs if the name is null.</summary>
+    /// <summary>Returns the runs that follow a run, in the order of their tenants and names.</summary>
+    /// <param name="function">Address of the function.</param>
+    /// <param name="after">Name of a run, after its tenant and a slash if it has one. Null for all.</param>
+    /// <param name="ct">Cancels the operation.</param>
     public async IAsyncEnumerable<SplitRun> ListAsync(
         string function,
         string? after,
         [EnumeratorCancellation] CancellationToken ct
     )
     {
-        var store = await OpenAsync(function, ct);
-        KvKey? from = null;
-        if (after is not null)
+        var slash = after?.LastIndexOf('/') ?? -1;
+        var afterTenant = slash < 0 ? null : PartitionKeyText.Encode(after![..slash]);
+        var found = await FindAsync(function, ct);
+        foreach (var tenant in await ListTenantsAsync(found, ct))
         {
-            from = KvKey.FromString(SplitKeys.Record(store.Function.Name, after) + '\0');
-        }
-
-        do
-        {
-            var page = await store.ScanAsync(from, ct);
-            foreach (var entry in page.Entries)
+            var order = afterTenant is null ? 0 : string.CompareOrdinal(tenant, afterTenant);
+            if (order < 0)
             {
-                yield return RunRecord.Decode(entry.Value.Span).ToRun();
+                continue;
             }
 
-            from = page.Next;
-        } while (from is not null);
+            var store = StoreOf(found.App, found.Manifest, tenant);
+            KvKey? from = null;
+            if (after is not null && order == 0)
+            {
+                var name = after[(slash + 1)..];
+                from = KvKey.FromString(SplitKeys.Record(store.Function.Name, name) + '\0');
+            }
+
+            do
+            {
+                var page = await store.ScanAsync(from, ct);
+                foreach (var entry in page.Entries)
+                {
+                    yield return RunRecord.Decode(entry.Value.Span).ToRun();
+                }
+
+                from = page.Next;
+            } while (from is not null);
+        }
     }
 
     public async ValueTask<SplitRun> WaitAsync(
@@ -86,21 +98,28 @@ internal sealed class NodeSplitRuns(
         CancellationToken ct = default
     )
     {
-        var poll = new Poll(delays, PollDelays);
-        return (await poll.RepeatAsync(TryGetAsync, run => run is { HasEnded: true }, ct))!;
+        ArgumentNullException.ThrowIfNull(name);
+        CallerContext.Leave();
+        return (await RunWaiter.WaitAsync(ReadAsync, expected: null, delays, ct))!.ToRun();
 
-        async ValueTask<SplitRun?> TryGetAsync()
-        {
-            try
-            {
-                return await GetAsync(function, name, ct);
-            }
-            catch (InvocationRefusedException refused)
-                when (refused.Status is InvocationStatus.Unavailable or InvocationStatus.NodeLost)
-            {
-                return null;
-            }
-        }
+        async ValueTask<RunRecord?> ReadAsync() =>
+            (await (await OpenAsync(function, ct)).ReadAsync(name, ct)).Run;
+    }
+
+    public async ValueTask<Stream> OpenResultAsync(
+        string function,
+        string name,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        var store = await OpenAsync(function, ct);
+        return (await store.ReadAsync(name, ct)).Run is { } run
+            ? new ResultStream(store.Keys, run)
+            : throw new InvocationRefusedException(
+                InvocationStatus.NotFound,
+                $"'{function}' has no run '{name}', or the run is no longer kept."
+            );
     }
 
     public async ValueTask<bool> CancelAsync(
@@ -141,20 +160,21 @@ internal sealed class NodeSplitRuns(
         var reader = request.Payload.Reader ?? PipeReader.Create(request.Payload.Bytes);
         try
         {
-            var splitter = new Splitter(await OpenAsync(function, ct), options);
+            var found = await FindAsync(function, ct);
+            var tenant = found.App.Manifest.HasTenants ? CallKey.Of(found, request) : default;
+            if (tenant.Rejection is { } denied)
+            {
+                return denied;
+            }
+
+            var store = StoreOf(found.App, found.Manifest, tenant.Key);
+            var splitter = new Splitter(store, options);
             var started = await splitter.SplitUploadAsync(
                 reader.AsStream(leaveOpen: true),
                 name,
                 ct
             );
-            var run = request.WaitForCascade
-                ? await WaitAsync(function, started.Id.Name, ct)
-                : started.ToRun();
-            var json = JsonSerializer.SerializeToUtf8Bytes(run, SplitJson.Default.SplitRun);
-            return InvocationResult.Completed(json, "application/json") with
-            {
-                Head = new(HttpStatusOf(run), []),
-            };
+            return await UploadResponse.CreateAsync(store, started, request, query["wait"], ct);
         }
         catch (InvocationRefusedException refused)
         {
@@ -179,15 +199,6 @@ internal sealed class NodeSplitRuns(
             $"{bootId:x}-{Interlocked.Increment(ref _lastRun)}"
         );
 
-    private static int HttpStatusOf(SplitRun run) =>
-        run.State switch
-        {
-            SplitRunState.Succeeded => 200,
-            SplitRunState.Cancelled => 409,
-            SplitRunState.Failed => 500,
-            _ => 202,
-        };
-
     private static InvocationResult? FindUnsupported(
         InvocationRequest request,
         NameValueCollection query
@@ -209,6 +220,10 @@ internal sealed class NodeSplitRuns(
                     InvocationStatus.BadPayload,
                     $"'{request.Function}' splits its input, and takes no form. Send the file as the body."
                 ),
+            _ when query["wait"] is not (null or UploadResponse.Result) => InvocationResult.Fail(
+                InvocationStatus.BadPayload,
+                $"'{request.Function}' cannot wait for '{query["wait"]}'; expected 'cascade' or 'result'."
+            ),
             _ when query.AllKeys.Any(name => name is not ("run" or "wait")) =>
                 InvocationResult.Fail(
                     InvocationStatus.BadPayload,
@@ -219,6 +234,38 @@ internal sealed class NodeSplitRuns(
         };
 
     private async ValueTask<RunStore> OpenAsync(string function, CancellationToken ct)
+    {
+        var found = await FindAsync(function, ct);
+        return StoreOf(found.App, found.Manifest, TenantOf(found));
+    }
+
+    /// <summary>Returns the tenant of the calling code. Null if the app has no tenants.</summary>
+    private static string? TenantOf(DeployedFunction function) =>
+        function.App.Manifest is { HasTenants: true } app
+            ? AmbientTenant.As(app.KeyType).Key
+                ?? throw new InvocationRefusedException(
+                    InvocationStatus.PermissionDenied,
+                    $"The runs of '{function.Address}' belong to tenants, but the calling code has no "
+                        + "tenant. Call TenantScope.Begin(tenant)."
+                )
+            : null;
+
+    private async ValueTask<string?[]> ListTenantsAsync(
+        DeployedFunction function,
+        CancellationToken ct
+    )
+    {
+        if (!function.App.Manifest.HasTenants || !AmbientTenant.Current.IsAcross)
+        {
+            return [TenantOf(function)];
+        }
+
+        var store = stores(function.Address.App);
+        await store.GetLayoutsAsync(ct);
+        return [.. await TenantDirectory.ListAsync(store.Commits.Engine, [function.App], ct)];
+    }
+
+    private async ValueTask<DeployedFunction> FindAsync(string function, CancellationToken ct)
     {
         CallerContext.Leave();
         var address = FunctionAddress.Parse(function);
@@ -234,7 +281,7 @@ internal sealed class NodeSplitRuns(
         }
 
         return found.Manifest.Split is not null
-            ? StoreOf(found.App.Manifest, found.Manifest)
+            ? found
             : throw new InvocationRefusedException(
                 InvocationStatus.NotCallable,
                 $"'{address}' has no runs. Name the function that has 'split'."

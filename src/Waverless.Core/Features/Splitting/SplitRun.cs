@@ -13,7 +13,7 @@ public enum SplitRunState
     /// <summary>All parts are stored, and the functions are running.</summary>
     Running,
 
-    /// <summary>The outcome is decided, and the intermediate keys are being removed.</summary>
+    /// <summary>The outcome is decided. The run publishes or drops its outputs, and cleans up.</summary>
     Ending,
 
     /// <summary>Each part and each share has been processed.</summary>
@@ -35,9 +35,9 @@ public sealed record SplitProgress(string Function, int Done, int? Total);
 /// <summary>The processing of one input by a function that splits, and by those that gather.</summary>
 /// <remarks>
 /// <para>
-/// A run keeps the functions, shares and outputs with which it began. After a deployment, the remaining parts
-/// run in the new code, and the run fails if its next function is gone. If the deployment drains the old
-/// version, a run whose upload is complete finishes in that version.
+/// All parts and shares run in the <see cref="Version"/> of the app in which the run began. If one of them
+/// finds another version, the run fails. A restart with the same code keeps the version. If a deployment
+/// drains the old version, a run whose upload is complete finishes in that version.
 /// </para>
 /// <para>
 /// The part that has failed a run stays a dead letter. Its replay has no effect, so start the run again.
@@ -75,6 +75,18 @@ public sealed record SplitRun
 
     /// <summary>Number of the part or share that has failed, starting at 0. Null if none has.</summary>
     public int? FailedPart { get; init; }
+
+    /// <summary>Up to 10 parts or shares whose latest attempt has failed, also while the run continues.</summary>
+    public IReadOnlyList<SplitFailure> Failures { get; init; } = [];
+
+    /// <summary>Id of the tenant to which the run belongs. Null if the app has no tenants.</summary>
+    public string? Tenant { get; init; }
+
+    /// <summary>Hash of the app's version in which the run began. Null for a run from before 2.0.0.</summary>
+    public string? Version { get; init; }
+
+    /// <summary>Size of the last function's responses in bytes. 0 unless the run has succeeded.</summary>
+    public long ResultBytes { get; init; }
 
     /// <summary>
     /// Keys with the responses of the last function, one for each share. Empty unless the run has

@@ -360,7 +360,8 @@ internal sealed class EventSettlement(
             _ => RerunReason.NotStarted,
         };
 
-    private static bool IsOverload(InvocationStatus status) =>
+    /// <summary>Returns whether an event that ends with a status runs again without an attempt.</summary>
+    public static bool IsOverload(InvocationStatus status) =>
         status
             is InvocationStatus.Overloaded
                 or InvocationStatus.QueueFull

@@ -29,6 +29,12 @@ internal sealed class DeferredSplitRuns(NodeSource source) : ISplitRuns
         CancellationToken ct = default
     ) => Runs.WaitAsync(function, name, ct);
 
+    public ValueTask<Stream> OpenResultAsync(
+        string function,
+        string name,
+        CancellationToken ct = default
+    ) => Runs.OpenResultAsync(function, name, ct);
+
     public ValueTask<bool> CancelAsync(
         string function,
         string name,

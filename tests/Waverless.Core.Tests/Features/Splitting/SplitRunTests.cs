@@ -236,22 +236,6 @@ public sealed class SplitRunTests
         });
     }
 
-    [Fact]
-    public void A_response_that_nothing_receives_fails_the_run()
-    {
-        WordCount.Declare(_sim.App("words")).Remove("reduce");
-        _sim.Run(async () =>
-        {
-            await First.StartAsync(WordCount.StreamOf("one\n"));
-
-            Assert.StartsWith(
-                "Nothing receives",
-                (await First.WaitAsync()).Error,
-                StringComparison.Ordinal
-            );
-        });
-    }
-
     [FullRunFact]
     public void The_name_of_a_run_is_refused_until_the_run_has_ended()
     {

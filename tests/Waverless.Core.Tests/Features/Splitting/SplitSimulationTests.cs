@@ -122,6 +122,7 @@ public sealed class SplitSimulationTests(ITestOutputHelper output)
         };
         var random = sim.Loop.Random;
         var text = WordCount.Text(lines: 400, seed);
+        var hasDeployed = false;
         sim.Run(async () =>
         {
             await sim.DeployAsync(sim.Nodes[1], Version(partitions: 8));
@@ -136,6 +137,19 @@ public sealed class SplitSimulationTests(ITestOutputHelper output)
             foreach (var name in (string[])["stored", "uploaded"])
             {
                 var run = await sim.Nodes[1].WaitAsync(name);
+                if (hasDeployed && run.State == SplitRunState.Failed)
+                {
+                    Assert.StartsWith(
+                        "The run began in version",
+                        run.Error,
+                        StringComparison.Ordinal
+                    );
+                    Assert.Null(await sim.Nodes[1].GetAsync("words", $"count_{name}_0"));
+                    await sim.ConvergedAsync();
+                    await sim.Nodes[1].StartAsync(WordCount.StreamOf(text), name);
+                    run = await sim.Nodes[1].WaitAsync(name);
+                }
+
                 await sim.Nodes[1].AssertCountedAsync(run, text);
                 Assert.All(run.Stages, stage => Assert.Equal(stage.Total, stage.Done));
             }
@@ -151,6 +165,7 @@ public sealed class SplitSimulationTests(ITestOutputHelper output)
                     await sim.JoinAsync(4 + round);
                     break;
                 case 1:
+                    hasDeployed = true;
                     await sim.ConvergedAsync();
                     await sim.DeployAsync(sim.Nodes[1], Version(random.Next(1, 20)));
                     break;

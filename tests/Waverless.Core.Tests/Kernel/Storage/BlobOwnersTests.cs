@@ -41,13 +41,13 @@ public sealed class BlobOwnersTests
     {
         for (var i = 0; i < BlobOwners.KeysMax; i++)
         {
-            _owners.Track(P, $"k{i}", "1");
+            _owners.Track(P, $"k{i}", $"{i}");
         }
 
-        _owners.Track(P, "late", "1");
+        _owners.Track(P, "late", "new");
         Assert.False(_owners.AreTouchedBy(Deleting("late"), P));
-        _owners.Untrack(P, "k0", "1");
-        _owners.Track(P, "late", "1");
+        _owners.Untrack(P, "k0", "0");
+        _owners.Track(P, "late", "new");
         Assert.True(_owners.AreTouchedBy(Deleting("late"), P));
     }
 

@@ -15,8 +15,8 @@ namespace Waverless.Splitting;
 /// code can call the function with an input of its own, for example in a test.
 /// </para>
 /// <para>
-/// Only one function can gather the responses of another. A response that no function gathers and no output
-/// stores fails the run, unless the response is empty.
+/// Only one function can gather the responses of another. The responses of the last function are the result
+/// of the run, which <see cref="ISplitRuns.OpenResultAsync"/> reads.
 /// </para>
 /// </remarks>
 /// <param name="from">Name of a function of the same app that splits or gathers.</param>
@@ -31,11 +31,11 @@ public sealed class GatherAttribute(string from) : Attribute, IFunctionMark
 
     /// <summary>
     /// Pattern such as <c>index_{run}_{share}</c>, for the keys that store the function's responses.
-    /// Default: null, which stores none.
+    /// Default: null, which keeps the responses of the last function with its run, for 7 days.
     /// </summary>
     /// <remarks>
-    /// Outputs are partitioned by their share. Each output is visible when its share is done, and stays if
-    /// the run then fails.
+    /// Outputs are partitioned by their share. They are written only when the run has succeeded, each in its
+    /// own commit, and replace all outputs of earlier runs with the same name. One output can have 1 GiB.
     /// </remarks>
     public string? Output { get; set; }
 

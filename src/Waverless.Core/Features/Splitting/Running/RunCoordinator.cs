@@ -47,6 +47,9 @@ internal sealed class RunCoordinator(InvocationHost host, CancellationToken ct)
             case RunMessageKind.Clean or RunMessageKind.CleanLate:
                 await CleanAsync(message);
                 break;
+            case RunMessageKind.FindStale:
+                await RemoveStaleAsync(message.Run);
+                break;
             default:
                 Apply(await ReadAsync(message.Run.Name), message);
                 break;
@@ -60,15 +63,29 @@ internal sealed class RunCoordinator(InvocationHost host, CancellationToken ct)
             // A splitter that has not yet noticed the end of its run can write after the cleanup.
             if (message.Slot is not null)
             {
-                new RunMessage(RunMessageKind.CleanLate, message.Run) { Slot = message.Slot }.AddTo(
-                    _batch
-                );
+                var isPublishing =
+                    run is { State: SplitRunState.Ending, Outcome: SplitRunState.Succeeded }
+                    && run.Id == message.Run;
+                new RunMessage(RunMessageKind.CleanLate, message.Run)
+                {
+                    Slot = message.Slot,
+                    Staged = isPublishing ? null : StagedAction.Drop,
+                }.AddTo(_batch);
             }
 
             return;
         }
 
         new RunProgress(run, App, _batch, host.Run.Commits.Now).Apply(message);
+    }
+
+    private async ValueTask RemoveStaleAsync(RunId id)
+    {
+        if (await ReadAsync(id.Name) is { State: SplitRunState.Ending } run && run.Id == id)
+        {
+            var stale = await new Publication(host, _batch, ct).FindStaleAsync(run);
+            new RunProgress(run, App, _batch, host.Run.Commits.Now).RemoveStale(stale);
+        }
     }
 
     private async ValueTask FailCutUploadAsync(string name)
@@ -115,6 +132,12 @@ internal sealed class RunCoordinator(InvocationHost host, CancellationToken ct)
     /// <summary>Deletes one page of a slot's keys, and continues in another invocation.</summary>
     private async ValueTask CleanAsync(RunMessage message)
     {
+        if (await new Publication(host, _batch, ct).SettlePageAsync(message))
+        {
+            message.AddTo(_batch);
+            return;
+        }
+
         var prefix = SplitKeys.Slot(message.Run, message.Slot!.Value);
         var partition = host.Layouts.Stored.IdOf(Encoding.UTF8.GetBytes(prefix + '-'));
         var page = await host.ScanAsync(

@@ -34,6 +34,9 @@ internal sealed record StageTask
     /// <summary>Key for the response. Null if it is not stored.</summary>
     public string? Output { get; init; }
 
+    /// <inheritdoc cref="RunRecord.Version"/>
+    public string? Version { get; init; }
+
     /// <summary>Returns null if the payload is not a task.</summary>
     public static StageTask? Decode(ReadOnlySpan<byte> payload)
     {
@@ -52,7 +55,7 @@ internal sealed record StageTask
     {
         var marker = KvKey.FromString(SplitKeys.Marker(this));
         var payload = JsonSerializer.SerializeToUtf8Bytes(this, SplitJson.Default.StageTask);
-        var inSlot = options with { PartitionKey = Slot.ToString(CultureInfo.InvariantCulture) };
+        var inSlot = Run.Route(options, Slot.ToString(CultureInfo.InvariantCulture));
         return batch.RequireAbsent(marker).Set(marker, []).Enqueue(Function, payload, inSlot);
     }
 }
@@ -83,6 +86,19 @@ internal enum RunMessageKind
 
     /// <summary>To a slot: remove keys that were written after the run had ended.</summary>
     CleanLate = 8,
+
+    /// <summary>To the run: an attempt of a task has failed.</summary>
+    Retrying = 20,
+
+    /// <summary>To the run: find the outputs that earlier runs with more shares have left.</summary>
+    FindStale = 21,
+}
+
+/// <summary>What a cleanup does with staged responses. The values are part of the stored format.</summary>
+internal enum StagedAction
+{
+    Drop = 0,
+    Publish = 1,
 }
 
 /// <summary>A message to the coordinator, in the partition of a run or of a slot.</summary>
@@ -102,6 +118,20 @@ internal sealed record RunMessage(RunMessageKind Kind, RunId Run)
 
     public RunFailure? Failure { get; init; }
 
+    /// <summary>Number of the task that has committed.</summary>
+    public int? Number { get; init; }
+
+    /// <summary>The response that a task of the last function has staged.</summary>
+    public ResultPiece? Result { get; init; }
+
+    public FailingTask? Failing { get; init; }
+
+    /// <summary>Null if a cleanup leaves the staged responses of its slot.</summary>
+    public StagedAction? Staged { get; init; }
+
+    /// <summary>Outputs of earlier runs that a cleanup deletes.</summary>
+    public string[]? StaleOutputs { get; init; }
+
     public static RunMessage Decode(ReadOnlySpan<byte> payload) =>
         JsonSerializer.Deserialize(payload, SplitJson.Default.RunMessage)!;
 
@@ -115,11 +145,11 @@ internal sealed record RunMessage(RunMessageKind Kind, RunId Run)
     /// <summary>Adds the message to a batch. The messages to one run or slot keep their order.</summary>
     public KvBatch AddTo(KvBatch batch, MessageOptions? options = null)
     {
-        var isForSlot = Kind >= RunMessageKind.Open;
+        var isForSlot =
+            Kind is RunMessageKind.Open or RunMessageKind.Clean or RunMessageKind.CleanLate;
         var key = isForSlot ? Slot!.Value.ToString(CultureInfo.InvariantCulture) : Run.Name;
-        var routed = (options ?? MessageOptions.Default) with
+        var routed = Run.Route(options ?? MessageOptions.Default, key) with
         {
-            PartitionKey = key,
             OrderingKey = $"{Run.Token}/{key}",
         };
         var payload = JsonSerializer.SerializeToUtf8Bytes(this, SplitJson.Default.RunMessage);

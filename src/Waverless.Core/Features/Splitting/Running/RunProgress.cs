@@ -20,8 +20,12 @@ internal readonly struct RunProgress(
                 Advance();
                 break;
             case RunMessageKind.Done:
+                AddResult(message);
                 Count(message.ShareBytes);
                 Advance();
+                break;
+            case RunMessageKind.Retrying:
+                AddFailing(message.Failing!);
                 break;
             case RunMessageKind.Failed:
                 Fail(message.Failure!);
@@ -35,6 +39,57 @@ internal readonly struct RunProgress(
         }
 
         Save();
+    }
+
+    /// <summary>Sends the stale outputs to their slots, which report like those of the run.</summary>
+    public void RemoveStale(ILookup<int, string> outputs)
+    {
+        foreach (var slot in outputs)
+        {
+            new RunMessage(RunMessageKind.Clean, run.Id)
+            {
+                Slot = slot.Key,
+                StaleOutputs = [.. slot],
+            }.AddTo(batch);
+        }
+
+        run.SlotsLeft += outputs.Count - 1;
+        Save();
+    }
+
+    private void AddResult(RunMessage done)
+    {
+        run.Failing?.RemoveAll(task => task.Number == done.Number);
+        if (done.Result is not { } piece)
+        {
+            return;
+        }
+
+        run.ResultBytes += piece.Bytes;
+        if (run.Steps[^1] is { Output: not null, Total: { } shares })
+        {
+            run.Fingerprints ??= new ulong[shares];
+            run.Fingerprints[done.Number!.Value] = piece.Fingerprint;
+        }
+    }
+
+    private void AddFailing(FailingTask failing)
+    {
+        if (failing.Function != run.Steps[run.Current].Function)
+        {
+            return;
+        }
+
+        var shown = run.Failing ??= [];
+        var index = shown.FindIndex(task => task.Number == failing.Number);
+        if (index >= 0)
+        {
+            shown[index] = failing;
+        }
+        else if (shown.Count < FailingTask.ShownMax)
+        {
+            shown.Add(failing);
+        }
     }
 
     private void Count(int[]? shareBytes)
@@ -61,6 +116,7 @@ internal readonly struct RunProgress(
             return;
         }
 
+        run.Failing = null;
         if (run.Steps.ElementAtOrDefault(run.Current + 1) is not { } next)
         {
             End(SplitRunState.Succeeded);
@@ -106,9 +162,20 @@ internal readonly struct RunProgress(
             .ToList();
         run.SlotsLeft = slots.Count;
         batch.Delete(KvKey.FromString(SplitKeys.Lease(run.Id)));
+        var staged = outcome == SplitRunState.Succeeded ? StagedAction.Publish : StagedAction.Drop;
         foreach (var slot in slots)
         {
-            new RunMessage(RunMessageKind.Clean, run.Id) { Slot = slot }.AddTo(batch);
+            new RunMessage(RunMessageKind.Clean, run.Id) { Slot = slot, Staged = staged }.AddTo(
+                batch
+            );
+        }
+
+        var hasOutputs =
+            run.Format == RunFormat.Files && run.Steps.Any(step => step.Output is not null);
+        if (hasOutputs && outcome == SplitRunState.Succeeded)
+        {
+            run.SlotsLeft++;
+            new RunMessage(RunMessageKind.FindStale, run.Id).AddTo(batch);
         }
     }
 
@@ -123,6 +190,18 @@ internal readonly struct RunProgress(
 
         run.State = run.Outcome;
         run.EndedAt = now;
+        if (run.Replaced is { } earlier)
+        {
+            foreach (var slot in SplitKeys.Slots(earlier.FirstSlot, earlier.Slots))
+            {
+                new RunMessage(RunMessageKind.CleanLate, earlier.Keeper) { Slot = slot }.AddTo(
+                    batch
+                );
+            }
+
+            run.Replaced = null;
+        }
+
         batch.Set(key, run.Encode(), RunRecord.Retention);
     }
 }

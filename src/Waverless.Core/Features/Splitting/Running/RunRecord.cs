@@ -1,5 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Waverless.Apps;
+using Waverless.Kv;
 
 namespace Waverless.Splitting;
 
@@ -7,7 +9,24 @@ namespace Waverless.Splitting;
 /// <param name="Function">Name of the function that splits.</param>
 /// <param name="Name">Name of the run, which a later run can use again.</param>
 /// <param name="Token">Text that no other run has.</param>
-internal sealed record RunId(string Function, string Name, string Token);
+internal sealed record RunId(string Function, string Name, string Token)
+{
+    /// <summary>The tenant in normal form. Null if the app has no tenants.</summary>
+    public string? Tenant { get; init; }
+
+    /// <summary>Addresses a message to a slot or to the run. A tenant has both in its own partition.</summary>
+    public MessageOptions Route(MessageOptions options, string partitionKey) =>
+        Tenant is null
+            ? options with
+            {
+                PartitionKey = partitionKey,
+            }
+            : options with
+            {
+                PartitionKey = PartitionKeyText.Display(Tenant),
+                FairnessKey = null,
+            };
+}
 
 /// <summary>One function of a run, as it was declared when the run began.</summary>
 /// <param name="Function">Name of the function.</param>
@@ -70,6 +89,24 @@ internal sealed class RunRecord
 
     public RunFailure? Failure { get; set; }
 
+    /// <summary>Hash of the app's version in which all tasks must run. Null before 2.0.0.</summary>
+    public string? Version { get; init; }
+
+    /// <summary>Tasks of the current step whose latest attempt has failed. Null if none has.</summary>
+    public List<FailingTask>? Failing { get; set; }
+
+    /// <summary>Size of the responses of the last function.</summary>
+    public long ResultBytes { get; set; }
+
+    /// <summary>The fingerprint of each output of the last function. Null without outputs.</summary>
+    public ulong[]? Fingerprints { get; set; }
+
+    /// <summary>Whether the result consists of records that are not lines.</summary>
+    public bool HasOwnRecords { get; init; }
+
+    /// <summary>The result of the earlier run with this name, which the end of this run removes.</summary>
+    public KeptResult? Replaced { get; set; }
+
     [JsonIgnore]
     public bool IsActive => State < SplitRunState.Ending;
 
@@ -90,6 +127,9 @@ internal sealed class RunRecord
     public IEnumerable<int> SlotsOf(int step) =>
         SplitKeys.Slots(step == 0 ? FirstSlot : 0, SlotCountOf(step));
 
+    public int SlotOf(int step, int number) =>
+        step == 0 ? (FirstSlot + number) % SplitKeys.PartSlots : number;
+
     public StageTask TaskOf(int step, int number, long bytes) =>
         new()
         {
@@ -97,7 +137,8 @@ internal sealed class RunRecord
             Format = Format,
             Function = Steps[step].Function,
             Number = number,
-            Slot = step == 0 ? (FirstSlot + number) % SplitKeys.PartSlots : number,
+            Slot = SlotOf(step, number),
+            Version = Version,
             Bytes = bytes,
             SourceSlots = step == 0 ? null : SlotCountOf(step - 1),
             FirstSourceSlot = step == 1 ? FirstSlot : 0,
@@ -122,6 +163,10 @@ internal sealed class RunRecord
             Error = Failure?.Error,
             FailedFunction = Failure?.Function,
             FailedPart = Failure?.Part,
+            Failures = [.. Failing?.Select(task => task.ToFailure()) ?? []],
+            Tenant = Id.Tenant is { } tenant ? PartitionKeyText.Display(tenant) : null,
+            Version = Version,
+            ResultBytes = State == SplitRunState.Succeeded ? ResultBytes : 0,
             Outputs =
                 State == SplitRunState.Succeeded
                 && Steps[^1] is { Output: { } pattern, Total: { } shares }

@@ -2,8 +2,10 @@ using System.Buffers;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Splitting;
 
@@ -11,8 +13,9 @@ namespace Waverless.Splitting;
 /// <remarks>Each method throws <see cref="InvocationRefusedException"/> if the store fails.</remarks>
 internal sealed class RunStore(
     AppKvStore store,
-    AppManifest app,
+    DeployedApp app,
     FunctionManifest function,
+    string? tenant,
     TimeProvider delays,
     Func<string> nextToken
 )
@@ -27,6 +30,10 @@ internal sealed class RunStore(
 
     public FunctionManifest Function => function;
 
+    /// <summary>The keys of the app, as the tenant of the runs names them.</summary>
+    public IKvStore Keys { get; } =
+        tenant is null ? store : TenantStore.Over(store, new AmbientTenant(tenant));
+
     public TimeProvider Delays => delays;
 
     /// <summary>Whether an event waits for the commits, so that a drain must not delay them.</summary>
@@ -39,7 +46,7 @@ internal sealed class RunStore(
     {
         var token = nextToken();
         var steps = StageRules
-            .ChainOf(app, function)
+            .ChainOf(app.Manifest, function)
             .Select(stage => new RunStep(
                 stage.Name,
                 stage.Gather?.Shares,
@@ -47,7 +54,10 @@ internal sealed class RunStore(
             ));
         return new()
         {
-            Id = new(function.Name, name ?? token, token),
+            Id = new(function.Name, name ?? token, token) { Tenant = tenant },
+            Version = app.Version.Hash,
+            HasOwnRecords =
+                steps.Count() == 1 && function.Split is not { Delimiter: null, RecordSize: null },
             Format = RunFormat.Files,
             Source = source,
             FirstSlot = Shuffle.ShareOf(Encoding.UTF8.GetBytes(token), SplitKeys.PartSlots),
@@ -73,6 +83,7 @@ internal sealed class RunStore(
         else
         {
             batch.RequireRevision(key, revision);
+            run.Replaced = earlier.FindKept();
         }
 
         // The condition also fails if an attempt with an unknown result has stored the run.
@@ -89,7 +100,7 @@ internal sealed class RunStore(
         var value = new ArrayBufferWriter<byte>();
         try
         {
-            var read = await store.GetAsync(key, value, ct);
+            var read = await Keys.GetAsync(key, value, ct);
             return (read.Found ? RunRecord.Decode(value.WrittenSpan) : null, read.Number);
         }
         catch (StorageException failure)
@@ -102,15 +113,21 @@ internal sealed class RunStore(
     public async ValueTask<KvPage> ScanAsync(KvKey? from, CancellationToken ct)
     {
         var all = KvRange.Prefix(SplitKeys.Record(function.Name, ""));
+        var range = from is { } next ? all.ContinueAt(next) : all;
         var layout = (await store.GetLayoutsAsync(ct)).Stored;
         try
         {
+            if (tenant is not null)
+            {
+                return await Keys.ScanAsync(range.InPages(), ct: ct);
+            }
+
             return await MergedScan.ReadPageAsync(
                 layout,
                 [.. Enumerable.Range(0, layout.Count)],
-                from is { } next ? all.ContinueAt(next) : all,
+                range,
                 store.Commits.Limits,
-                (number, range) => store.Open(layout, number, ct).ScanAsync(range)
+                (number, page) => store.Open(layout, number, ct).ScanAsync(page)
             );
         }
         catch (StorageException failure)
@@ -123,8 +140,14 @@ internal sealed class RunStore(
     public async ValueTask<bool> TryCommitAsync(KvBatch batch, CancellationToken ct)
     {
         batch.IsForEvent = IsForEvent;
+        if (tenant is not null)
+        {
+            // The messages inherit the tenant. The selection ends with this method.
+            AmbientContext.BeginUnchecked(new(tenant));
+        }
+
         var poll = new Poll(delays, RetryDelays) { Timeout = CommitTimeout };
-        var result = await poll.RepeatAsync(() => store.CommitAsync(batch, ct), IsFinal, ct);
+        var result = await poll.RepeatAsync(() => Keys.CommitAsync(batch, ct), IsFinal, ct);
         return result.Status is CommitStatus.Committed or CommitStatus.ConditionFailed
             ? result.IsCommitted
             : throw CommitFailures.ToException(result, result.Reason!);

@@ -111,8 +111,9 @@ internal sealed class SplitInterceptor(NodeSplitRuns runs) : IRunInterceptor
         CancellationToken ct
     )
     {
-        var app = host.Run.Function.App.Manifest;
-        var store = runs.StoreOf(app, app.Find(function)!);
+        var app = host.Run.Function.App;
+        var tenant = app.Manifest.HasTenants ? host.Run.Call.Tenant : null;
+        var store = runs.StoreOf(app, app.Manifest.Find(function)!, tenant);
         store.IsForEvent = true;
         var name = SplitKeys.NameIn(store.Function.Split!.Key!, cause.LocalKey.Span);
         var context = host.Run.Call.Inherited;
@@ -125,6 +126,6 @@ internal sealed class SplitInterceptor(NodeSplitRuns runs) : IRunInterceptor
     }
 
     // The code of a synchronous runtime must run on the guest thread on which the invocation began.
-    private static ValueTask<T> Wait<T>(InvocationHost host, ValueTask<T> work) =>
+    public static ValueTask<T> Wait<T>(InvocationHost host, ValueTask<T> work) =>
         host.Run.Function.App.Traits.RunsSynchronously ? new(host.Wait(work)) : work;
 }

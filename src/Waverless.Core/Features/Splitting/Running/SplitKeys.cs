@@ -76,6 +76,13 @@ internal static class SplitKeys
         }
     }
 
+    /// <summary>Returns the text with which all outputs of a run begin.</summary>
+    public static string OutputPrefix(string pattern, string name)
+    {
+        var literals = pattern.Split("{}");
+        return literals[0] + name + literals[1];
+    }
+
     public static string Output(string pattern, string name, int share)
     {
         var literals = pattern.Split("{}");

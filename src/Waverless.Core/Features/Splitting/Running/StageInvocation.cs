@@ -68,7 +68,7 @@ internal sealed class StageInvocation(InvocationHost host, StageTask task, Cance
         }
 
         var response = BodyOf(result);
-        if (task is { Next: null, Output: null } && !response.IsEmpty)
+        if (task is { Format: RunFormat.Values, Next: null, Output: null } && !response.IsEmpty)
         {
             await FailRunAsync(
                 "Nothing receives the function's response. Add a function that gathers it, or an output."
@@ -76,14 +76,27 @@ internal sealed class StageInvocation(InvocationHost host, StageTask task, Cance
             return InvocationResult.Completed();
         }
 
-        if (task.Output is { } output)
+        using var staged = new ResultWriter(host, task);
+        ResultPiece? piece = null;
+        if (task.Format == RunFormat.Files && ResultWriter.Receives(task))
+        {
+            await staged.WriteAsync(response, ct);
+            piece = await staged.CompleteAsync(_batch, ct);
+        }
+        else if (task.Output is { } output)
         {
             await AddOutputAsync(KvKey.FromString(output), response);
         }
 
         var shareBytes = task.Next is { } next ? AddShares(next, response.Span) : null;
         await CommitAsync(
-            new(RunMessageKind.Done, task.Run) { Slot = task.Slot, ShareBytes = shareBytes }
+            new(RunMessageKind.Done, task.Run)
+            {
+                Slot = task.Slot,
+                Number = task.Number,
+                Result = piece,
+                ShareBytes = shareBytes,
+            }
         );
         return result;
     }

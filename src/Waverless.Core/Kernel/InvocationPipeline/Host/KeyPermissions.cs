@@ -84,7 +84,10 @@ internal readonly struct KeyPermissions(InvocationRun run, DeployedFunction func
             run.UsedKeys.Add(WithoutDerivation(key, local));
         }
 
-        return function.Capabilities.Check(local, operation, OwnKey.Is(key) ? local : default);
+        // The node's own code finishes work whose keys an earlier version of the app has declared.
+        return function.Manifest.BuiltInFor is not null
+            ? CapabilityCheck.Granted
+            : function.Capabilities.Check(local, operation, OwnKey.Is(key) ? local : default);
     }
 
     /// <summary>Returns the key from which a derived key was built, or else the key itself.</summary>

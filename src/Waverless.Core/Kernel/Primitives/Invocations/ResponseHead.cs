@@ -21,6 +21,9 @@ internal sealed record ResponseHead(
     /// <summary>Returns the contract that reads the body. Null if the body has the stored form.</summary>
     public Func<JsonTypeInfo, JsonTypeInfo>? Contracts { get; init; }
 
+    /// <summary>The body, for a response that does not leave its node. Null if the result has it.</summary>
+    public Stream? Content { get; init; }
+
     /// <summary>Headers that clients receive.</summary>
     public ImmutableArray<KeyValuePair<string, string>> ClientHeaders =>
         Headers.RemoveAll(static header =>

@@ -286,6 +286,12 @@ internal sealed class BlobCollector : IDisposable
         }
 
         var commit = new Commit();
+        if (!await RequireOwnerAsync(commit, partition, id, key))
+        {
+            Owners.Untrack(partition, key, id);
+            return true;
+        }
+
         if (read.Found)
         {
             commit.RequireRevision(key.Span, read.Number);
@@ -309,6 +315,33 @@ internal sealed class BlobCollector : IDisposable
         Failpoints.Hit(Failpoint.BlobDoomed);
         Owners.Untrack(partition, key, id);
         return true;
+    }
+
+    /// <summary>
+    /// Makes a commit fail if the blob is given to another key. Returns false if that has already happened.
+    /// </summary>
+    private async ValueTask<bool> RequireOwnerAsync(
+        Commit commit,
+        PartitionId partition,
+        KvKey id,
+        KvKey key
+    )
+    {
+        var record = new KvKey(BlobKeys.Owner(id.Span));
+        var owner = new ArrayBufferWriter<byte>();
+        var read = await _engine.GetAsync(
+            partition,
+            record,
+            ReadOptions.System,
+            owner,
+            CancellationToken.None
+        );
+        if (read.Found)
+        {
+            commit.RequireRevision(record.Span, read.Number, KeyArea.System);
+        }
+
+        return !read.Found || owner.WrittenSpan.SequenceEqual(key.Span);
     }
 
     private async Task DeleteAsync(PartitionId partition, KvKey id, bool endsAtStop)

@@ -14,29 +14,34 @@ internal sealed class BlobOwners
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(PartitionId, KvKey), HashSet<KvKey>> _blobs = [];
+    private readonly Dictionary<(PartitionId, KvKey Blob), KvKey> _keys = [];
     private volatile bool _any;
-    private int _count;
 
-    /// <summary>Starts tracking a blob of a key.</summary>
+    /// <summary>Starts tracking a blob of a key, in place of the blob's earlier key.</summary>
     public void Track(PartitionId partition, KvKey key, KvKey blob)
     {
         lock (_lock)
         {
-            if (_count >= KeysMax)
+            if (_keys.TryGetValue((partition, blob), out var earlier))
+            {
+                Untrack(partition, earlier, blob);
+            }
+
+            if (_keys.Count >= KeysMax)
             {
                 return;
             }
 
+            key = new KvKey(key.Span.ToArray());
+            blob = new KvKey(blob.Span.ToArray());
             if (!_blobs.TryGetValue((partition, key), out var blobs))
             {
-                _blobs[(partition, new KvKey(key.Span.ToArray()))] = blobs = [];
+                _blobs[(partition, key)] = blobs = [];
             }
 
-            if (blobs.Add(new KvKey(blob.Span.ToArray())))
-            {
-                _count++;
-                _any = true;
-            }
+            blobs.Add(blob);
+            _keys[(partition, blob)] = key;
+            _any = true;
         }
     }
 
@@ -50,7 +55,7 @@ internal sealed class BlobOwners
                 return;
             }
 
-            _count--;
+            _keys.Remove((partition, blob));
             if (blobs.Count == 0)
             {
                 _blobs.Remove((partition, key));
@@ -85,7 +90,11 @@ internal sealed class BlobOwners
         {
             foreach (var (key, blobs) in _blobs.Where(item => item.Key.Item1 == partition).ToList())
             {
-                _count -= blobs.Count;
+                foreach (var blob in blobs)
+                {
+                    _keys.Remove((partition, blob));
+                }
+
                 _blobs.Remove(key);
             }
         }

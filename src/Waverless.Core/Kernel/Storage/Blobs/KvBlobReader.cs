@@ -43,6 +43,9 @@ public sealed class KvBlobReader : IDisposable
 
     internal bool IsDisposed => _isDisposed;
 
+    /// <summary>Id of the blob. Null for a regular value.</summary>
+    internal KvKey? BlobId => _descriptor?.Id;
+
     /// <summary>Number of bytes that were read from the store.</summary>
     internal long BytesLoaded { get; private set; }
 
