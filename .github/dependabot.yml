@@ -14,6 +14,10 @@ updates:
       - dependency-name: Microsoft.CodeAnalysis.CSharp
       - dependency-name: Microsoft.Extensions.*
         update-types: ["version-update:semver-major", "version-update:semver-minor", "version-update:semver-patch"]
+      - dependency-name: AWSSDK.S3
+        update-types: ["version-update:semver-major", "version-update:semver-minor", "version-update:semver-patch"]
+      - dependency-name: Azure.Storage.Blobs
+        update-types: ["version-update:semver-major", "version-update:semver-minor", "version-update:semver-patch"]
       - dependency-name: CloudNative.*
         update-types: ["version-update:semver-major", "version-update:semver-minor", "version-update:semver-patch"]
       - dependency-name: Cronos

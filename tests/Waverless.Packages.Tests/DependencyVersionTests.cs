@@ -67,6 +67,9 @@ public sealed class DependencyVersionTests
                 <PackageReference
                   Include="Waverless.AspNetCore;Waverless.EntityFrameworkCore.Postgres;Waverless.RabbitMQ"
                   VersionOverride="{_feed.Version}" />
+                <PackageReference
+                  Include="Waverless.Storage.Azure;Waverless.Storage.S3"
+                  VersionOverride="{_feed.Version}" />
               </ItemGroup>
             </Project>
             """

@@ -13,7 +13,9 @@ public sealed class DependencyTests
         ["Waverless.Core"] = [],
         ["Waverless.Cluster"] = ["Waverless.Core"],
         ["Waverless.Storage"] = ["Waverless.Core"],
+        ["Waverless.Storage.Azure"] = ["Waverless.Hosting"],
         ["Waverless.Storage.Postgres"] = ["Waverless.Hosting"],
+        ["Waverless.Storage.S3"] = ["Waverless.Hosting"],
         ["Waverless.EntityFrameworkCore"] = ["Waverless.Hosting"],
         ["Waverless.EntityFrameworkCore.Postgres"] =
         [
@@ -76,6 +78,8 @@ public sealed class DependencyTests
         ["RocksDB"] = "Waverless.Storage",
         ["Npgsql"] = "Waverless.Storage.Postgres",
         ["Npgsql.EntityFrameworkCore.PostgreSQL"] = "Waverless.EntityFrameworkCore.Postgres",
+        ["AWSSDK.S3"] = "Waverless.Storage.S3",
+        ["Azure.Storage.Blobs"] = "Waverless.Storage.Azure",
         ["Cronos"] = "Waverless.Core",
         ["TimeZoneConverter"] = "Waverless.Core",
         ["YamlDotNet"] = "Waverless.Core",

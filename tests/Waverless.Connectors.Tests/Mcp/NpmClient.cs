@@ -1,4 +1,3 @@
-using Waverless.Connectors.Support;
 using Waverless.SampleProcesses;
 
 namespace Waverless.Connectors.Mcp;

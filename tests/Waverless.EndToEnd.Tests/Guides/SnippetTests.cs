@@ -18,6 +18,7 @@ public sealed partial class SnippetTests
                 {
                     "Waverless.AspNetCore.Tests/Confining",
                     "Waverless.AspNetCore.Tests/Extending",
+                    "Waverless.Buckets.Tests/Guides",
                     "Waverless.Connectors.Tests/Guides",
                     "Waverless.EntityFrameworkCore.Tests/Guides",
                     "Waverless.EntityFrameworkCore.Tests/Recipes",

@@ -1,4 +1,4 @@
-namespace Waverless.Connectors.Support;
+namespace Waverless.Shared;
 
 internal static class Programs
 {
