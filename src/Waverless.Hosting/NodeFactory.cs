@@ -79,6 +79,7 @@ internal static class NodeFactory
                 Scratch = engine.As<MemoryStorageEngine>() is null
                     ? new ScratchFolder(services.GetRequiredService<NodeFolders>().Scratch)
                     : new MemoryScratchFiles(),
+                Bucket = FindBucket(services, engine),
                 Entities = services.GetRequiredService<EntityCatalog>(),
                 Runtimes = HostExtensions.RuntimesOf(services, options.GuestThreadsMax),
                 Confinements = new(services.GetServices<ConfinementRule>()),
@@ -118,6 +119,7 @@ internal static class NodeFactory
                     NodeId = cluster?.Self.Value ?? 1,
                     ChangeLogRetention =
                         options.ChangeLogRetention ?? NodeLimits.ChangeLogRetention,
+                    ObjectRetention = options.ObjectRetention,
                     Memory = memory,
                     Kv = engine.As<IRepartitionable>() is null
                         ? NodeLimits.OfBatches
@@ -184,7 +186,7 @@ internal static class NodeFactory
     {
         services.GetRequiredService<ClusterSetup>();
         services.GetRequiredService<ISharedDatabase>().Prepare();
-        services.GetRequiredService<IStorageEngine>();
+        FindBucket(services, services.GetRequiredService<IStorageEngine>());
         HostExtensions.Resolve<IFunctionRuntime>(services);
         services.GetService<MiddlewarePipeline>();
         services.GetRequiredService<GuestThreads>();
@@ -199,6 +201,20 @@ internal static class NodeFactory
             services.GetService<NodeProbe>()?.DelayClock ?? NodeClock.Of(services),
             services.GetRequiredService<NodeLoggers>().CreateLogger("Waverless.Events")
         );
+
+    /// <summary>A store in memory uses no bucket, because the objects would outlive it.</summary>
+    private static IObjectStore? FindBucket(IServiceProvider services, IStorageEngine engine)
+    {
+        var bucket = engine.As<MemoryStorageEngine>() is null
+            ? services.GetService<IObjectStore>()
+            : null;
+        return bucket is null || engine.As<IObjectEngine>() is not null
+            ? bucket
+            : throw new ClusterSetupException(
+                $"The storage engine {engine.GetType()} cannot keep blobs in a bucket. Remove the bucket, "
+                    + "or use the built-in engine."
+            );
+    }
 
     // The other process stops in real time, also if this host has a test clock.
     private static FolderWait CreateFolderWait(IServiceProvider services) =>

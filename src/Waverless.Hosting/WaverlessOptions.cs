@@ -235,6 +235,12 @@ public sealed class WaverlessOptions
     public TimeSpan? ChangeLogRetention { get; set; }
 
     /// <summary>
+    /// Time for which a bucket keeps the bytes of a deleted blob, so that a restored backup finds them.
+    /// </summary>
+    /// <value>From 1 hour to 10 years. Default: 30 days.</value>
+    public TimeSpan ObjectRetention { get; set; } = TimeSpan.FromDays(30);
+
+    /// <summary>
     /// Time for which an idempotency key is remembered, measured by the store's clock.
     /// </summary>
     /// <value>Default: 24 h. From 1 s to 366 days.</value>

@@ -200,6 +200,12 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
             Add(defects, nameof(options.ChangeLogRetention), age, "00:00:01 to 3650.00:00:00");
         }
 
+        if (options.ObjectRetention.TotalHours < 1 || options.ObjectRetention > RetentionMax)
+        {
+            const string Range = "01:00:00 to 3650.00:00:00";
+            Add(defects, nameof(options.ObjectRetention), options.ObjectRetention, Range);
+        }
+
         if (options.HistoryRetention < RetentionMin || options.HistoryRetention > RetentionMax)
         {
             const string Range = "00:01:00 to 3650.00:00:00";

@@ -5,9 +5,36 @@ using Waverless.Kv;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Extension methods that replace or decorate the storage engine of a node.</summary>
+/// <summary>Extension methods that choose where a node stores its data.</summary>
 public static class WaverlessStorageExtensions
 {
+    /// <summary>Keeps the bytes of large blobs in a bucket, instead of the data folder or database.</summary>
+    /// <remarks>
+    /// <para>
+    /// All nodes need the same bucket. Several stores can share it. Blobs below 256 KiB and those written
+    /// earlier stay where they are. A store in memory uses no bucket, and a custom engine does not start
+    /// with one.
+    /// </para>
+    /// <para>
+    /// The bucket keeps a deleted blob for <see cref="WaverlessOptions.ObjectRetention"/>, unless its key,
+    /// tenant or app is erased. A copied or restored store reads the objects of its original, but deletes
+    /// only its own. Without the bucket, or with another one, reads of its blobs throw
+    /// <see cref="StorageException"/>, and health is degraded.
+    /// </para>
+    /// </remarks>
+    /// <param name="builder">The node.</param>
+    /// <param name="create">Creates the client of the bucket, which the host disposes.</param>
+    public static IWaverlessBuilder UseObjectStore(
+        this IWaverlessBuilder builder,
+        Func<IServiceProvider, IObjectStore> create
+    )
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(create);
+        builder.Services.RemoveAll<IObjectStore>().AddSingleton(create);
+        return builder;
+    }
+
     /// <summary>Stores the data in a custom engine, which cannot be combined with PostgreSQL.</summary>
     /// <remarks>
     /// <para>

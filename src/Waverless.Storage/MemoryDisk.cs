@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Waverless.Kv;
 using Waverless.Storage.Keyspaces;
 
 namespace Waverless.Storage;
@@ -12,8 +13,12 @@ public sealed class MemoryDisk
 {
     internal MemoryVolume Volume { get; init; } = new();
 
+    /// <summary>Stands for the folder of objects in simulations. Null to keep chunks as records.</summary>
+    internal MemoryObjectStore? Objects { get; init; }
+
     /// <summary>
     /// Returns an independent copy of the current data, like a snapshot of a real disk.
     /// </summary>
-    public MemoryDisk Copy() => new() { Volume = new MemoryVolume(Volume.Records) };
+    public MemoryDisk Copy() =>
+        new() { Volume = new MemoryVolume(Volume.Records), Objects = Objects?.Copy() };
 }

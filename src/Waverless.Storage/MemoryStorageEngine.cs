@@ -63,6 +63,10 @@ public sealed class MemoryStorageEngine(StorageLimits? limits = null, MemoryDisk
 
     EngineCore ICoreEngine.Core => Core;
 
+    bool IObjectEngine.HasObjectFolder => ObjectFolder is not null;
+
+    private IObjectStore? ObjectFolder => _log is null ? _disk.Objects : null;
+
     /// <inheritdoc />
     public ValueTask OpenAsync(ICommitListener listener, TimeProvider time, CancellationToken ct)
     {
@@ -71,6 +75,7 @@ public sealed class MemoryStorageEngine(StorageLimits? limits = null, MemoryDisk
             new EngineContext
             {
                 Keyspace = keyspace,
+                Objects = new(ObjectFolder),
                 Limits = _limits,
                 Listener = listener,
                 Time = time,

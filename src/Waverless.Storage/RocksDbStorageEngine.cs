@@ -10,6 +10,7 @@ using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
 using Waverless.Storage.Logs;
 using Waverless.Storage.Native;
+using Waverless.Storage.Objects;
 using Waverless.Storage.Recovery;
 
 namespace Waverless.Storage;
@@ -31,6 +32,7 @@ internal sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
 {
     private RocksDatabase? _database;
     private EngineBackup? _backup;
+    private ReaderEpochs? _readers;
     private SpaceReclaimer? _reclaimer;
     private EngineCore? _core;
     private LogSource? _log;
@@ -78,6 +80,8 @@ internal sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
 
     EngineCore ICoreEngine.Core => Core;
 
+    bool IObjectEngine.HasObjectFolder => _log is null;
+
     string? IStoreRoom.FindObstacle() => Core.FindObstacle();
 
     /// <inheritdoc />
@@ -111,14 +115,15 @@ internal sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
                 database.DisableLog();
             }
 
-            var keyspace = new RocksKeyspace(
-                database,
-                options.Folder,
-                new DiskGuard(reserve, () => DiskSpace.FreeBytes(options.Folder), ballast),
-                Recent?.Invoke()
-            );
+            var guard = new DiskGuard(reserve, () => DiskSpace.FreeBytes(options.Folder), ballast);
+            var keyspace = new RocksKeyspace(database, options.Folder, guard, Recent?.Invoke());
+            var objects = new ObjectPlaces(OpenObjectFolder())
+            {
+                HasRoom = bytes => guard.CheckWrite(bytes) is null,
+            };
+            _readers = objects.Readers;
             _reclaimer = keyspace.Reclaimer;
-            _backup = new EngineBackup(database, options.Folder, time);
+            _backup = new EngineBackup(database, options.Folder, objects.Readers, time);
             var metrics = options.Meters is { } meters ? new StorageMetrics(meters, time) : null;
 
             // This keyspace has no check for free disk space. The store must open even on a full
@@ -132,6 +137,7 @@ internal sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
                 new EngineContext
                 {
                     Keyspace = keyspace,
+                    Objects = objects,
                     Limits = options.Limits,
                     Listener = listener,
                     Time = time,
@@ -162,12 +168,12 @@ internal sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
     {
         try
         {
-            (
+            var database =
                 _database
-                ?? throw new InvalidOperationException("The storage engine has not been opened.")
-            ).Tables.Checkpoint(folder);
+                ?? throw new InvalidOperationException("The storage engine has not been opened.");
+            ObjectLinks.Checkpoint(database, _readers!, options.Folder, folder);
         }
-        catch (RocksDbException e)
+        catch (Exception e) when (e is RocksDbException or IOException)
         {
             throw new StorageException(
                 StorageError.Failed,
@@ -301,6 +307,19 @@ internal sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
         }
 
         mark.SetUnsynced(options.Durability == StorageDurability.Process);
+    }
+
+    /// <summary>Returns null with a shared log, because the engine's folder is then only a copy.</summary>
+    private FolderObjectStore? OpenObjectFolder()
+    {
+        if (_log is not null)
+        {
+            return null;
+        }
+
+        var folder = new FolderObjectStore(Path.Combine(options.Folder, FolderObjectStore.Name));
+        folder.DeleteEmptyFolders();
+        return folder;
     }
 
     private static uint HighestNumber(RocksDatabase database) =>

@@ -124,6 +124,7 @@ internal static class LogId
     public const int FollowFailed = 3537;
     public const int StopUnprepared = 3538;
     public const int CopiesNotKept = 2015;
+    public const int ForeignObjectsKept = 2016;
     public const int UploadNotLoaded = 4002;
     public const int PackageFileFailed = 4003;
     public const int JoinsNotAccepted = 4008;

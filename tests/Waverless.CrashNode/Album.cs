@@ -23,9 +23,9 @@ internal static class Album
     }
 
     /// <summary>
-    /// Returns the number in each slot, or an error, and the number of stored blobs.
+    /// Returns the number in each slot, or an error, and the number of orphaned blobs and files.
     /// </summary>
-    public static async Task<string> AuditAsync(IKvStore store, IStorageEngine engine)
+    public static async Task<string> AuditAsync(IKvStore store, IStorageEngine engine, string? data)
     {
         var found = new List<string>();
         for (var slot = 0; slot < Slots; slot++)
@@ -52,6 +52,15 @@ internal static class Album
             default
         );
         var orphans = owners.Entries.Count - found.Count + doomed.Entries.Count;
+        var objects = Path.Combine(data ?? "", "store", "objects");
+        if (Directory.Exists(objects))
+        {
+            // Each blob has one file.
+            orphans += Math.Abs(
+                Directory.GetFiles(objects, "*", SearchOption.AllDirectories).Length - found.Count
+            );
+        }
+
         return $"{string.Join(',', found)};{orphans}";
     }
 

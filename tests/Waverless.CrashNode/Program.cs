@@ -90,7 +90,7 @@ app.MapPost(
 app.MapGet(
     "/album-audit",
     async ([FromKeyedServices("album")] IKvStore store, IStorageEngine engine) =>
-        await Album.AuditAsync(store, engine)
+        await Album.AuditAsync(store, engine, app.Configuration["data"])
 );
 app.MapPost(
     "/flow",

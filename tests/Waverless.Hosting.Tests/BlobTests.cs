@@ -147,8 +147,8 @@ public sealed class BlobTests : IDisposable
         {
             await Store(node).SetBlobAsync("whole", new MemoryStream(Content(9, seed: 1)), Ct);
             var writer = await Store(node).OpenBlobWriteAsync("half", Ct);
-            await writer.WriteAsync(Content(BlobStore.ChunkBytes, seed: 2), Ct);
-            Assert.Equal(2, await ChunksAsync(node));
+            await writer.WriteAsync(Content(BlobBatches.Bytes, seed: 2), Ct);
+            Assert.Equal(1 + BlobBatches.Chunks, await ChunksAsync(node));
         }
 
         await using var again = await StartAsync(inMemory: false);

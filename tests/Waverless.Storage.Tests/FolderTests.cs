@@ -49,10 +49,10 @@ public sealed class FolderTests : IAsyncDisposable
             // Opening the folder once has created a header.
         }
 
-        WriteHeader(StoreHeader.FormatVersion + 1);
+        WriteHeader(StoreHeader.ObjectsFormat + 1);
         var error = await OpenFailsAsync();
         Assert.Equal(StorageError.NewerFormat, error.Error);
-        Assert.Contains("format 5, expected at most 4", error.Message, StringComparison.Ordinal);
+        Assert.Contains("format 6, expected at most 5", error.Message, StringComparison.Ordinal);
         Assert.Contains(Data, error.Message, StringComparison.Ordinal);
 
         // The failed attempt has released the lock and left the header unchanged.

@@ -62,7 +62,10 @@ internal sealed class AppRemover(
             var records = await store.ScanAsync(
                 partition.Number,
                 KeyArea.System,
-                KvRange.Prefix(default, 3)
+                KvRange.Prefix(default, 3) with
+                {
+                    IsKeysOnly = true,
+                }
             );
             if (
                 !records.Entries.All(PartitionEraser.IsKept)
@@ -260,6 +263,8 @@ internal sealed class AppRemover(
             await writes.Locks.RevokeAsync(partition);
             if (node.LocalEngine.As<IRepartitionable>() is not null)
             {
+                var objects = new Erasure(ErasureStep.Objects);
+                await store.CommitAsync(partition.Number, objects.ToCommit());
                 await store.CommitAsync(partition.Number, Erasure.Purge.ToCommit());
             }
         }

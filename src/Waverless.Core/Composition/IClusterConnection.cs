@@ -66,6 +66,9 @@ internal interface IClusterMember : IDisposable
     /// <summary>The dead letters of all nodes.</summary>
     IDeadLetters DeadLetters { get; }
 
+    /// <summary>Whether a running member has an earlier release, as during a rolling update.</summary>
+    bool HasEarlierRelease { get; }
+
     /// <summary>
     /// Returns whether an app that is not deployed on this node may still arrive from the cluster.
     /// </summary>

@@ -290,6 +290,7 @@ internal sealed class Node : IAsyncDisposable
             ct
         );
         _node.LocalEngine.As<IRepartitionable>()?.UseKinds(Catalog.Plugins);
+        _node.LocalEngine.As<IObjectEngine>()?.UseObjects(CreateObjectSettings());
         Parts.Entities.Records!.IsNewStore = Connection is null && Engine.Partitions.Count == 0;
         await Clock.OpenAsync(ct);
         _node.Parts.History?.Open();
@@ -316,6 +317,7 @@ internal sealed class Node : IAsyncDisposable
 
         await _events.Handover.OpenAllAsync(ct);
         _writes.Collector.SignalAll();
+        _writes.ObjectExpiry?.Start();
         await check();
         await _timers.Setup.StartAsync();
         Missing.Check();
@@ -405,6 +407,7 @@ internal sealed class Node : IAsyncDisposable
         _timers.Deadlines.Stop();
         _writes.Collector.Dispose();
         _writes.Expiry?.Dispose();
+        _writes.ObjectExpiry?.Dispose();
         _node.Tasks.Stop();
         Cascades.Stop();
 
@@ -471,6 +474,15 @@ internal sealed class Node : IAsyncDisposable
             Log.StopAbandoned(_node.Parts.Loggers.CreateLogger<Node>(), timeout);
         }
     }
+
+    // A node that is starting does not know the releases of the other nodes yet.
+    private ObjectSettings CreateObjectSettings() =>
+        new(
+            _node.Tasks,
+            Parts.Bucket,
+            Parts.Settings.ObjectRetention,
+            MayUseBucket: () => Member is null || (Readiness.IsReady && !Member.HasEarlierRelease)
+        );
 
     private AppDeployer CreateDeployer(
         NodeFoundation node,

@@ -26,6 +26,9 @@ internal sealed record NodeParts
     /// <summary>Files for the intermediate data of functions.</summary>
     public IScratchFiles Scratch { get; init; } = new MemoryScratchFiles();
 
+    /// <summary>Keeps the bytes of large blobs in place of the engine. Null if there is no bucket.</summary>
+    public IObjectStore? Bucket { get; init; }
+
     public required IReadOnlyList<IFunctionRuntime> Runtimes { get; init; }
 
     public ConfinementRules Confinements { get; init; } = new([]);

@@ -69,6 +69,7 @@ internal sealed class NodeServices(
     public void PartitionArrived(PartitionId partition)
     {
         writes.Collector.OnPartitionArrived(partition);
+        writes.ObjectExpiry?.Check(partition);
         timers.Setup.OnArrived(partition);
         AppChanged(partition.App);
     }

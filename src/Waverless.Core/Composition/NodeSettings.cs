@@ -18,6 +18,9 @@ internal sealed record NodeSettings
     /// <summary>Time for which the change log keeps a commit. Null for no limit.</summary>
     public TimeSpan? ChangeLogRetention { get; init; }
 
+    /// <summary>Time for which a bucket keeps an unused object.</summary>
+    public TimeSpan ObjectRetention { get; init; } = TimeSpan.FromDays(30);
+
     public MemoryBudget Memory { get; init; } = MemoryBudget.Default;
 
     public KvLimits Kv { get; init; } = new();

@@ -71,6 +71,14 @@ internal sealed class NodeWrites
         node.Catalog.Plugins.Add(CommitPlugins.Select(Commits, FormerRecords, events, parts));
         Owners = new EventOwners(node.Catalog.Plugins);
         Sweeps = new OwnerSweeps(events.Parts, events.Queues, Owners);
+        var objects = node.LocalEngine.As<IObjectEngine>();
+        var hasBucket = parts.Bucket is not null;
+        var hasBatches =
+            (hasBucket || objects is { HasObjectFolder: true })
+            && settings.Kv.BatchBytesMax >= BlobBatches.Bytes;
+        ObjectExpiry = objects is null
+            ? null
+            : new(parts.Engine, objects, system, node.Tasks, node.IsLocal, hasBucket);
         Blobs = new BlobStore(
             parts.Engine,
             system,
@@ -78,7 +86,10 @@ internal sealed class NodeWrites
             settings.Kv.BlobBytesMax,
             new Random(parts.Random.Next()),
             parts.Time
-        );
+        )
+        {
+            Batches = hasBatches ? new(settings.Memory.BlobBytes) : null,
+        };
         Locks = new LockLeases(
             Commits,
             parts.Time,
@@ -100,6 +111,7 @@ internal sealed class NodeWrites
         {
             Failures = node.Parts.SharedHistory?.Store,
             EraseHistories = parts.EraseHistories,
+            HasBucket = hasBucket,
         };
         Expiry =
             isBuiltIn && settings.ChangeLogRetention is { } retention
@@ -122,6 +134,9 @@ internal sealed class NodeWrites
     public OwnerSweeps Sweeps { get; }
 
     public BlobStore Blobs { get; }
+
+    /// <summary>Null with a custom engine.</summary>
+    public ObjectExpiry? ObjectExpiry { get; }
 
     public LockLeases Locks { get; }
 

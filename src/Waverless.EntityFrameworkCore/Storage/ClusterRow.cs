@@ -21,6 +21,8 @@ internal sealed record ClusterRow(string Name, long Token)
         + "WHERE [Id] = 1";
     public const string Assign =
         "UPDATE [] SET [Version] = @0, [Shards] = @1 WHERE [Id] = 1 AND [Version] = @2 AND [Token] = @3";
+    public const string RaiseFormat =
+        "UPDATE [] SET [Format] = @0 WHERE [Id] = 1 AND [Format] < @0";
     public const string CountNode =
         "UPDATE [] SET [LastNode] = @0 WHERE [Id] = 1 AND [LastNode] < @0";
 

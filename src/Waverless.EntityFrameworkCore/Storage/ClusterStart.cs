@@ -60,11 +60,12 @@ internal sealed class ClusterStart(StorageDatabase database, TimeProvider time)
             }
         }
 
-        if (cluster.Format > StorageTables.Format)
+        if (cluster.Format > StorageTables.ObjectsFormat)
         {
             throw new ClusterSetupException(
-                $"The database tables have format {cluster.Format}; expected at most {StorageTables.Format}. "
-                    + "A newer version of Waverless created them. Run that version or a later one."
+                $"The database tables have format {cluster.Format}; expected at most "
+                    + $"{StorageTables.ObjectsFormat}. A newer version of Waverless created them. Run that "
+                    + "version or a later one."
             );
         }
 

@@ -13,6 +13,9 @@ internal sealed class StorageTables
     /// <summary>Version of the tables and of their values.</summary>
     public const long Format = 1;
 
+    /// <summary>Version of the same tables after their first reference to a bucket.</summary>
+    public const long ObjectsFormat = 2;
+
     private const string Prefix = "Waverless";
 
     /// <summary>

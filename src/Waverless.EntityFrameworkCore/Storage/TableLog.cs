@@ -40,6 +40,16 @@ internal sealed class TableLog(StorageDatabase database, IRowAppender appender, 
 
     public long PositionOf(LogHead head) => FindLast(head)?.Position ?? 0;
 
+    public Task RequireObjectsAsync() =>
+        database.Control.ExecuteAsync(
+            new Statement(
+                database.Tables.Cluster,
+                ClusterRow.RaiseFormat,
+                StorageTables.ObjectsFormat
+            ),
+            default
+        );
+
     public async Task<IReadOnlyList<LogHead>> FindAsync(
         IReadOnlyCollection<int> shards,
         CancellationToken ct

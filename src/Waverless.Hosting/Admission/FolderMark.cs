@@ -1,4 +1,5 @@
 using Waverless.Hosting.Cluster;
+using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Storage.Native;
 
@@ -13,13 +14,15 @@ internal sealed class FolderMark : IMarkedStore
 
     private readonly string _folder;
     private readonly TriggerSwitch _triggers;
+    private readonly IObjectEngine _objects;
     private readonly bool _isNew;
 
     /// <summary>Must be called before the node creates its store.</summary>
-    public FolderMark(string folder, TriggerSwitch triggers)
+    public FolderMark(string folder, TriggerSwitch triggers, IObjectEngine objects)
     {
         _folder = Path.TrimEndingDirectorySeparator(folder);
         _triggers = triggers;
+        _objects = objects;
         _isNew = !StoppedStore.ExistsIn(folder);
     }
 
@@ -37,6 +40,12 @@ internal sealed class FolderMark : IMarkedStore
 
     public async Task<bool> TryMarkAsync(StoreState found, byte[] mark, bool pauses)
     {
+        // A store without its mark can be a copy too.
+        if (pauses || found.Mark is null)
+        {
+            _objects.DisownObjects();
+        }
+
         if (pauses)
         {
             await _triggers.SetPausedAsync(true, CancellationToken.None);

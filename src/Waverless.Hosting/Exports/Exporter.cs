@@ -300,6 +300,9 @@ internal sealed class Exporter : IDisposable
                 BlobKeys.Chunks(blob.Id.Span) with
                 {
                     To = new(BlobKeys.Headers(blob.Id.Span)),
+
+                    // Another node would read more chunks than fit into its reply.
+                    Limit = 3,
                 }
             )
         )

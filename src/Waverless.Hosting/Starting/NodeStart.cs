@@ -67,8 +67,8 @@ internal sealed class NodeStart(
     private FolderMark? FindFolderMark() =>
         node.Cluster?.Leases is null
         && options.Value.DataFolder is not null
-        && engine.As<RocksDbStorageEngine>() is not null
-            ? new(startup.DataFolder, node.Triggers)
+        && engine.As<RocksDbStorageEngine>() is { } store
+            ? new(startup.DataFolder, node.Triggers, store)
             : null;
 
     private async Task OpenOnceAsync(CancellationToken ct)

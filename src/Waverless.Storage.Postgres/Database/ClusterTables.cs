@@ -189,11 +189,11 @@ internal sealed record ClusterTables
         );
         if (rows is [var stored])
         {
-            return stored.Format <= Schema.Format
+            return stored.Format <= Schema.ObjectsFormat
                 ? (new ClusterTables { Name = stored.Name }, stored.Format)
                 : throw new ClusterSetupException(
                     $"The database tables have format {stored.Format}; expected at most "
-                        + $"{Schema.Format}. A newer version of Waverless created them. Run that "
+                        + $"{Schema.ObjectsFormat}. A newer version of Waverless created them. Run that "
                         + "version or a later one."
                 );
         }

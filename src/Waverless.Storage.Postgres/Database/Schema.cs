@@ -9,6 +9,9 @@ internal static class Schema
     /// </summary>
     public const int Format = 3;
 
+    /// <summary>Version of the same tables after their first reference to a bucket.</summary>
+    public const int ObjectsFormat = 4;
+
     /// <summary>
     /// PostgreSQL notification channel on which nodes announce changes to the registry of nodes and
     /// shard owners.

@@ -43,6 +43,14 @@ internal sealed class PostgresLog(
     public IPartitionFollower? Follow(LogHead head, PartitionKeys keys) =>
         Followers?.Follow(head, keys);
 
+    public Task RequireObjectsAsync() =>
+        connections.ExecuteAsync(
+            CancellationToken.None,
+            Statement
+                .Of("UPDATE wv_cluster SET format = $1 WHERE format < $1")
+                .With(Database.Schema.ObjectsFormat)
+        );
+
     public async Task<IReadOnlyList<LogHead>> FindAsync(
         IReadOnlyCollection<int> shards,
         CancellationToken ct

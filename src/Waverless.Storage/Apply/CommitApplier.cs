@@ -3,6 +3,7 @@ using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Storage.Jobs;
 using Waverless.Storage.Keyspaces;
+using Waverless.Storage.Objects;
 using Waverless.Storage.Relocation;
 
 namespace Waverless.Storage.Apply;
@@ -25,6 +26,7 @@ internal sealed class CommitApplier
     private readonly OldValues _old;
     private readonly MessageKeys _messageKeys;
     private readonly EventValues _events;
+    private readonly ReferenceWriter _references;
     private readonly ChangeRecord _changes = new();
 
     // Keys of the deduplication records that the current commit has written. Used to detect duplicate
@@ -49,6 +51,7 @@ internal sealed class CommitApplier
         _group = new GroupIndex(batch);
         _old = new OldValues(keyspace, keys, _group);
         _events = new EventValues(keys, _old, batch);
+        _references = new ReferenceWriter(keys, _old, batch);
         _check = new CommitCheck(keyspace, keys, limits, _old, messageKeys);
         _usage = new UsageMeter(keyspace, keys, _old);
         _deferred = new DeferredMeter(keys, _old);
@@ -136,6 +139,7 @@ internal sealed class CommitApplier
         var revision = Fence.Apply(state, commit);
         var records = _batch.Count;
         _changes.Begin(storeTimeMs);
+        _references.Begin(commit);
         var ordinal = 0;
         var number = revision;
         var reader = commit.Read();
@@ -238,6 +242,15 @@ internal sealed class CommitApplier
 
     private void Mutate(in CommitOperation o, ulong revision)
     {
+        if (o.Area == KeyArea.System && BlobKeys.IsChunk(o.Key))
+        {
+            _references.Free(o.Key, revision);
+            if (o.Tag == CommitTag.Put && _references.TryPut(o.Key, revision))
+            {
+                return;
+            }
+        }
+
         switch (o.Tag)
         {
             case CommitTag.Put:

@@ -50,4 +50,10 @@ internal enum KeySpace : byte
 
     /// <summary>Number of timers, delayed messages and idempotency keys.</summary>
     Deferred = 12,
+
+    /// <summary>
+    /// One empty record, which exists after the first reference to a bucket. Releases that cannot read
+    /// references refuse to import this record.
+    /// </summary>
+    Objects = 13,
 }

@@ -109,8 +109,11 @@ internal sealed class OldValues(IKeyspace keyspace, PartitionKeys keys, GroupInd
     private static OldValue Header(ReadOnlySpan<byte> stored, int length)
     {
         var deadlineMs = StoredValue.DeadlineMs(stored);
-        var valueBytes = length - StoredValue.HeaderBytes(deadlineMs);
-        return new OldValue(StoredValue.Revision(stored), deadlineMs, valueBytes);
+        var valueBytes = StoredValue.Length(stored, length);
+        return new OldValue(StoredValue.Revision(stored), deadlineMs, valueBytes)
+        {
+            IsReference = StoredValue.IsReference(stored),
+        };
     }
 }
 
@@ -120,6 +123,9 @@ internal sealed class OldValues(IKeyspace keyspace, PartitionKeys keys, GroupInd
 /// <param name="ValueBytes">Length of the value in bytes.</param>
 internal readonly record struct OldValue(ulong Revision, long DeadlineMs, int ValueBytes)
 {
+    /// <summary>Whether the value is a chunk in an object.</summary>
+    public bool IsReference { get; init; }
+
     /// <summary>
     /// Returns whether the value has expired at a store time. Expired values may still have a
     /// record.

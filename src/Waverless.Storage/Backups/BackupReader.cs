@@ -13,7 +13,8 @@ internal static class BackupReader
         "Restore the backup on the system that made it, replace the app with one of another name, "
         + "and make a new backup";
 
-    private const int ManifestBytesMax = 64 * 1024 * 1024;
+    /// <summary>Allows a few million files of objects.</summary>
+    private const int ManifestBytesMax = 1 << 30;
 
     /// <summary>Reads and validates a manifest.</summary>
     /// <exception cref="StorageException">
@@ -58,14 +59,14 @@ internal static class BackupReader
     {
         if (
             manifest.Version > BackupLayout.Version
-            || manifest.StoreFormat > StoreHeader.FormatVersion
+            || manifest.StoreFormat > StoreHeader.ObjectsFormat
         )
         {
             throw new StorageException(
                 StorageError.NewerFormat,
                 $"storage: the backup {folder} has version {manifest.Version} and store format "
                     + $"{manifest.StoreFormat}, expected at most {BackupLayout.Version} and "
-                    + $"{StoreHeader.FormatVersion}: a newer version of Waverless wrote it"
+                    + $"{StoreHeader.ObjectsFormat}: a newer version of Waverless wrote it"
             );
         }
 

@@ -46,7 +46,26 @@ internal sealed class BackupWriter(string folder)
     }
 
     /// <summary>Copies a folder into the backup, as the subfolder <paramref name="part"/>.</summary>
-    public async Task AddAsync(string part, string source, CancellationToken ct)
+    public Task AddAsync(string part, string source, CancellationToken ct) =>
+        AddAsync(part, source, (file, to) => FolderCopy.CopyAsync(file, to, ct));
+
+    /// <summary>Adds a folder whose files never change, with hard links where that is possible.</summary>
+    public Task LinkAsync(string part, string source, CancellationToken ct) =>
+        AddAsync(
+            part,
+            source,
+            (file, to) =>
+            {
+                HardLink.CreateOrCopy(file, to);
+                return FolderCopy.HashAsync(to, ct);
+            }
+        );
+
+    private async Task AddAsync(
+        string part,
+        string source,
+        Func<string, string, Task<(long Bytes, string Sha256)>> copy
+    )
     {
         // The node writes a file under this suffix, and renames it when it is complete.
         var found = Directory
@@ -58,7 +77,7 @@ internal sealed class BackupWriter(string folder)
             var path = $"{part}/{relative}";
             var to = Path.Combine(_partial, path);
             Directory.CreateDirectory(Path.GetDirectoryName(to)!);
-            var (bytes, sha256) = await FolderCopy.CopyAsync(file, to, ct);
+            var (bytes, sha256) = await copy(file, to);
             _files.Add(new BackupFile(path, bytes, sha256));
         }
     }

@@ -5,6 +5,7 @@ using Waverless.Storage.Apply;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
 using Waverless.Storage.Native;
+using Waverless.Storage.Objects;
 
 namespace Waverless.Storage.Backups;
 
@@ -12,8 +13,12 @@ namespace Waverless.Storage.Backups;
 /// Makes backups of an open store. Each backup first creates a checkpoint of hard links, which is
 /// fast, and then copies the current records of the checkpoint. Only one backup runs at a time.
 /// </summary>
-internal sealed class EngineBackup(RocksDatabase database, string folder, TimeProvider time)
-    : IDisposable
+internal sealed class EngineBackup(
+    RocksDatabase database,
+    string folder,
+    ReaderEpochs readers,
+    TimeProvider time
+) : IDisposable
 {
     private const int BatchBytes = 1024 * 1024;
 
@@ -106,12 +111,22 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
             Failpoints.Hit(Failpoint.BackupCheckpointed);
             var created = time.GetUtcNow();
             DiskSpace.Check(Path.GetDirectoryName(backup)!, BytesOf(checkpoint));
-            var (incarnation, partitions) = Read(checkpoint);
+            var (format, incarnation, partitions) = Read(checkpoint);
             await writer.CreateAsync(
                 BackupLayout.Store,
                 target => CopyRecords(checkpoint, target, ct),
                 ct
             );
+            var objects = Path.Combine(checkpoint, FolderObjectStore.Name);
+            if (Directory.Exists(objects))
+            {
+                await writer.LinkAsync(
+                    $"{BackupLayout.Store}/{FolderObjectStore.Name}",
+                    objects,
+                    ct
+                );
+            }
+
             foreach (var (part, source) in beside)
             {
                 await writer.AddAsync(part, source, ct);
@@ -120,7 +135,7 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
             var manifest = writer.Complete(files => new BackupManifest
             {
                 Version = BackupLayout.Version,
-                StoreFormat = StoreHeader.FormatVersion,
+                StoreFormat = format,
                 Incarnation = incarnation,
                 CreatedUtc = created,
                 Parts = [BackupLayout.Store, .. beside.Select(b => b.Part)],
@@ -147,7 +162,7 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
         FolderCopy.Delete(parent);
         FolderSync.Create(parent);
         var checkpoint = Path.Combine(parent, $"{++_checkpoints}");
-        database.Tables.Checkpoint(checkpoint);
+        ObjectLinks.Checkpoint(database, readers, _store, checkpoint);
         return checkpoint;
     }
 
@@ -188,7 +203,9 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
     private static long BytesOf(string checkpoint) =>
         Directory.EnumerateFiles(checkpoint).Sum(file => new FileInfo(file).Length);
 
-    private static (uint Incarnation, List<BackupEntry> Partitions) Read(string checkpoint)
+    private static (uint Format, uint Incarnation, List<BackupEntry> Partitions) Read(
+        string checkpoint
+    )
     {
         using var keyspace = new RocksKeyspace(RocksDatabase.OpenReadOnly(checkpoint), checkpoint);
         var partitions = PartitionDirectory
@@ -200,6 +217,7 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
             ))
             .OrderBy(entry => entry.App, StringComparer.Ordinal)
             .ThenBy(entry => entry.Number);
-        return (StoreHeader.Incarnation(keyspace, checkpoint), [.. partitions]);
+        var incarnation = StoreHeader.Incarnation(keyspace, checkpoint);
+        return (StoreHeader.FormatOf(keyspace), incarnation, [.. partitions]);
     }
 }

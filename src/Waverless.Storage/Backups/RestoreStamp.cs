@@ -30,7 +30,8 @@ internal static class RestoreStamp
         var copied = StoreHeader.Incarnation(keyspace, folder);
         var incarnation = StoreIdentity.NextIncarnation(now, Math.Max(copied, replaced));
         var batch = new RecordBatch();
-        StoreHeader.Add(batch, StoreHeader.FormatVersion, incarnation);
+        var format = Math.Max(StoreHeader.FormatOf(keyspace), StoreHeader.FormatVersion);
+        StoreHeader.Add(batch, format, incarnation);
         NodeRecord.Put(batch, NodeRecord.StoreId, Guid.NewGuid().ToByteArray());
         NodeRecord.Put(batch, NodeRecord.TriggersPaused, default);
         NodeRecord.RenewSecret(batch);

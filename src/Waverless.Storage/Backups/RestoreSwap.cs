@@ -1,6 +1,7 @@
 using Waverless.Diagnostics;
 using Waverless.Maintenance;
 using Waverless.Storage.Native;
+using Waverless.Storage.Objects;
 using Waverless.Storage.Recovery;
 
 namespace Waverless.Storage.Backups;
@@ -94,16 +95,16 @@ internal sealed class RestoreSwap(FolderClaim claim, Action<RestoreStep>? reache
         var incoming = Path.Combine(_restored, Incoming);
         if (DiskFiles.Exists(newStore))
         {
-            _undo.Push(() => MoveFiles(oldStore, _store));
-            MoveFiles(_store, oldStore);
+            _undo.Push(() => MoveStore(oldStore, _store));
+            MoveStore(_store, oldStore);
             OnOldMoved();
             Rename(newStore, incoming);
         }
 
         if (DiskFiles.Exists(incoming))
         {
-            _undo.Push(() => MoveFiles(_store, incoming));
-            MoveFiles(incoming, _store);
+            _undo.Push(() => MoveStore(_store, incoming));
+            MoveStore(incoming, _store);
 
             // The files were copied if the store's folder is a link to another disk.
             FolderCopy.FlushFiles(_store);
@@ -161,6 +162,21 @@ internal sealed class RestoreSwap(FolderClaim claim, Action<RestoreStep>? reache
             FolderSync.Flush(Path.GetDirectoryName(to)!);
             FolderSync.Flush(Path.GetDirectoryName(from)!);
         }
+    }
+
+    private static void MoveStore(string from, string to)
+    {
+        var objects = Path.Combine(from, FolderObjectStore.Name);
+        foreach (var folder in Directory.Exists(objects) ? Directory.GetDirectories(objects) : [])
+        {
+            var target = Path.Combine(to, FolderObjectStore.Name, Path.GetFileName(folder));
+            FolderSync.Create(Path.GetDirectoryName(target)!);
+            FolderSync.Create(target);
+            MoveFiles(folder, target);
+            FolderCopy.FlushFiles(target);
+        }
+
+        MoveFiles(from, to);
     }
 
     private static void MoveFiles(string from, string to)

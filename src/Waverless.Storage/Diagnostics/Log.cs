@@ -105,4 +105,16 @@ internal static partial class Log
             + "database. {Reason}"
     )]
     public static partial void CopiesNotKept(ILogger logger, string folder, string reason);
+
+    [LoggerMessage(
+        2016,
+        LogLevel.Warning,
+        "An erasure in {Partition} has kept objects in the bucket, because this store is a copy or a "
+            + "restore of the store that wrote them. If that store no longer exists, delete them: {Objects}"
+    )]
+    public static partial void ForeignObjectsKept(
+        ILogger logger,
+        Kv.PartitionId partition,
+        string objects
+    );
 }

@@ -5,6 +5,7 @@ using Waverless.Events;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Diagnostics;
 using Waverless.Storage.Keyspaces;
+using Waverless.Storage.Objects;
 using Log = Waverless.Storage.Diagnostics.Log;
 
 namespace Waverless.Storage.Engine;
@@ -54,6 +55,9 @@ internal sealed class EngineContext
 
     /// <summary>Keyspace that contains all data of the engine.</summary>
     public required IKeyspace Keyspace { get; init; }
+
+    /// <summary>The places that have the chunks of large blobs.</summary>
+    public ObjectPlaces Objects { get; init; } = new();
 
     /// <summary>Limits of the engine.</summary>
     public required StorageLimits Limits { get; init; }

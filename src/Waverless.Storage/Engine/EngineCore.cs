@@ -9,6 +9,7 @@ using Waverless.Storage.Integrity;
 using Waverless.Storage.Keyspaces;
 using Waverless.Storage.Logs;
 using Waverless.Storage.Moves;
+using Waverless.Storage.Objects;
 
 namespace Waverless.Storage.Engine;
 
@@ -38,7 +39,10 @@ internal sealed class EngineCore
             : null;
         kept.ForEach(copy => _logged!.Replicas!.Add(copy));
         Reader = new EngineReader(context, _directory, _logged);
+        Objects = new EngineObjects(context, _directory);
     }
+
+    public EngineObjects Objects { get; }
 
     /// <summary>The plugins that declare the system records. Empty without a node.</summary>
     public Plugins Kinds
@@ -144,8 +148,16 @@ internal sealed class EngineCore
         CancellationToken ct
     ) =>
         Erasure.Of(commit) is { } erasure
-            ? new ErasureRun(_context.Keyspace, partition, commit, erasure, Kinds, ct).RunAsync()
-            : partition.Sequencer.CommitAsync(commit, ct);
+            ? new ErasureRun(
+                _context.Keyspace,
+                Objects,
+                partition,
+                commit,
+                erasure,
+                Kinds,
+                ct
+            ).RunAsync()
+            : Objects.CommitAsync(partition, commit, ct);
 
     /// <summary>Commits to a partition that must be created in the shared log first.</summary>
     private async ValueTask<CommitResult> CommitFirstAsync(
@@ -249,6 +261,7 @@ internal sealed class EngineCore
         Reader.ThrowIfClosed();
         return new PartitionExport(
             _context.Keyspace,
+            _context.Objects,
             _directory.Find(p)
                 ?? throw new StorageException(
                     StorageError.Failed,
@@ -261,7 +274,7 @@ internal sealed class EngineCore
     public IPartitionImport Import(PartitionId p, uint incarnation)
     {
         Reader.ThrowIfClosed();
-        return _directory.Import(p, incarnation);
+        return Objects.Wrap(_directory.Import(p, incarnation));
     }
 
     /// <summary>See <see cref="IPartitionTransfer.LastRevisionOf"/>.</summary>
@@ -274,13 +287,16 @@ internal sealed class EngineCore
     public long EstimateBytes(PartitionId p) =>
         _directory.Find(p) is { } partition
             ? StoreSizes.Estimate(_context.Keyspace, partition.Keys)
+                + Objects.EstimateFileBytes(partition)
             : 0;
 
     /// <summary>See <see cref="IPartitionTransfer.Delete"/>.</summary>
     public void Delete(PartitionId p)
     {
         Reader.ThrowIfClosed();
+        var partition = _directory.Find(p);
         _directory.Delete(p);
+        Objects.OnDeleted(partition);
     }
 
     /// <summary>See <see cref="IPartitionTransfer.LoadNodeState"/>.</summary>
@@ -303,7 +319,14 @@ internal sealed class EngineCore
     public Task<IntegrityReport> VerifyAsync(Action verifyFiles, CancellationToken ct)
     {
         Reader.ThrowIfClosed();
-        return Task.Run(() => new IntegrityCheck(_context.Keyspace, verifyFiles).Run(ct), ct);
+        return Task.Run(
+            () =>
+                new IntegrityCheck(_context.Keyspace, verifyFiles)
+                {
+                    Objects = _context.Objects,
+                }.Run(ct),
+            ct
+        );
     }
 
     /// <summary>See <see cref="IStoreMaintenance.GetStatisticsAsync"/>.</summary>
@@ -317,6 +340,7 @@ internal sealed class EngineCore
     public Task StopAsync()
     {
         Reader.Close();
+        _context.Objects.IsClosed = true;
         return _directory.CloseAsync();
     }
 

@@ -5,7 +5,9 @@ using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
+using Waverless.Storage.Keyspaces;
 using Waverless.Storage.Logs;
+using Waverless.Storage.Objects;
 using Waverless.Storage.Relocation;
 
 namespace Waverless.Storage.Engine;
@@ -56,7 +58,12 @@ internal sealed class EngineReader(
     )
     {
         var partition = directory.Find(p);
-        if (_closed || partition is null or { Fence.IsMoving: true } || !partition.HasReached(how))
+        if (
+            _closed
+            || partition is null
+            || NeedsSnapshot(partition, key, how)
+            || !partition.HasReached(how)
+        )
         {
             return GetSlowAsync(p, key, how, into, ct);
         }
@@ -85,7 +92,7 @@ internal sealed class EngineReader(
         }
 
         var fence = partition.Fence;
-        if (fence is { IsMoving: true })
+        if (fence is { IsMoving: true } || SnapshotChunks.MayBeIn(range, how.Area))
         {
             return await MovingReads.ScanAsync(SnapshotAsync(p, how, ct), range, how.Area);
         }
@@ -144,8 +151,26 @@ internal sealed class EngineReader(
         var number = partition.LastFor(how);
         var time = ReadTime.Of(context, partition).Frozen();
         var fence = partition.Fence;
-        var view = partition.OpenConfirmed(how) ?? context.Keyspace.OpenSnapshot();
-        var snapshot = new ReadSnapshot(view, partition.Keys, number, time, context.Limits.Kv)
+        var chunks = new SnapshotChunks(context.Objects, partition.Keys);
+        IKeyspaceView view;
+        try
+        {
+            view = partition.OpenConfirmed(how) ?? context.Keyspace.OpenSnapshot();
+        }
+        catch
+        {
+            chunks.Dispose();
+            throw;
+        }
+
+        var snapshot = new ReadSnapshot(
+            view,
+            chunks,
+            partition.Keys,
+            number,
+            time,
+            context.Limits.Kv
+        )
         {
             Incarnation = partition.Identity.Incarnation,
         };
@@ -272,6 +297,10 @@ internal sealed class EngineReader(
             : new ValueTask(WaitForRevisionAsync(p, new ReadOptions(needed), ct).AsTask());
     }
 
+    private static bool NeedsSnapshot(Partition partition, KvKey key, in ReadOptions how) =>
+        partition.Fence is { IsMoving: true }
+        || (how.Area == KeyArea.System && BlobKeys.IsChunk(key.Span));
+
     // Follows the read, because the partition stores a generation before any data of that generation.
     private static void ThrowIfDeleted(Partition partition, in ReadOptions how)
     {
@@ -337,7 +366,7 @@ internal sealed class EngineReader(
         ThrowIfClosed();
         if (await WaitForRevisionAsync(p, how, ct) is { } partition)
         {
-            return partition.Fence is { IsMoving: true }
+            return NeedsSnapshot(partition, key, how)
                 ? await MovingReads.GetAsync(SnapshotAsync(p, how, ct), key, how.Area, into)
                 : Get(p, partition, key, how, into);
         }

@@ -6,6 +6,7 @@ using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Keyspaces;
+using Waverless.Storage.Objects;
 using Waverless.Tenancy;
 
 namespace Waverless.Storage.Engine;
@@ -17,6 +18,7 @@ namespace Waverless.Storage.Engine;
 /// </remarks>
 internal sealed class ErasureRun(
     IKeyspace keyspace,
+    EngineObjects objects,
     Partition partition,
     Commit request,
     Erasure erasure,
@@ -41,7 +43,16 @@ internal sealed class ErasureRun(
                 ErasureStep.Purge => null,
                 ErasureStep.Deadlines => await EraseDeadlinesAsync(),
                 ErasureStep.OldChanges => await EraseOldChangesAsync(),
-                ErasureStep.Tenant => await EraseDeadlinesAsync() ?? await EraseTenantAsync(),
+                ErasureStep.Tenant => await EraseDeadlinesAsync()
+                    ?? await EraseTenantAsync()
+                    ?? await EraseObjectsAsync(),
+                ErasureStep.Objects => await EraseObjectsAsync(),
+                ErasureStep.OldObjects => await objects.EraseAsync(
+                    partition,
+                    request,
+                    isErased: null,
+                    ct
+                ),
                 _ => await EraseEventsAsync(),
             };
             var result = failure ?? await partition.Sequencer.CommitAsync(request, ct);
@@ -74,6 +85,14 @@ internal sealed class ErasureRun(
             ? CommitResult.Rejected(CommitRejection.Unavailable, reason)
             : null;
     }
+
+    private ValueTask<CommitResult?> EraseObjectsAsync() =>
+        objects.EraseAsync(
+            partition,
+            request,
+            unused => unused.IsErasedWith(erasure.Key, Tenant),
+            ct
+        );
 
     // Any commit trims the log, also an empty one.
     private ValueTask<CommitResult?> EraseOldChangesAsync() =>

@@ -23,6 +23,7 @@ internal interface ICoreEngine
         IPartitionIndex,
         IEarlyEvents,
         ILoggedEngine,
+        IObjectEngine,
         IRepartitionable
 {
     /// <summary>The opened engine.</summary>
@@ -39,6 +40,12 @@ internal interface ICoreEngine
         Core.Reader.GenerationOf(partition);
 
     void IRepartitionable.UseKinds(Plugins plugins) => Core.Kinds = plugins;
+
+    void IObjectEngine.UseObjects(ObjectSettings settings) => Core.Objects.Use(settings);
+
+    bool IObjectEngine.UsesBucket(PartitionId partition) => Core.Objects.UsesBucket(partition);
+
+    void IObjectEngine.DisownObjects() => Core.Objects.Disown();
 
     int IDeferredWork.Watches => Core.Watches;
 

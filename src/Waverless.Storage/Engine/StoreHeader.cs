@@ -11,7 +11,7 @@ namespace Waverless.Storage.Engine;
 internal static class StoreHeader
 {
     /// <summary>
-    /// Storage format that this release writes. This release also reads all older formats.
+    /// Storage format of a store without objects. This release also reads all older formats.
     /// </summary>
     /// <remarks>
     /// Format 2 added value deadlines and system records. Format 3 added counts of timers and delayed
@@ -19,6 +19,9 @@ internal static class StoreHeader
     /// committing invocation to the change log.
     /// </remarks>
     public const uint FormatVersion = 4;
+
+    /// <summary>Format of a store that has had references to objects.</summary>
+    public const uint ObjectsFormat = 5;
 
     private const byte HeaderName = 0;
     private const int KeyBytes = PartitionKeys.PrefixBytes + 1;
@@ -47,14 +50,14 @@ internal static class StoreHeader
         var isNew = format == 0;
         var incarnation = isNew ? StoreIdentity.NextIncarnation(now, previous: 0) : known;
         var stored = NodeRecord.Read(keyspace, NodeRecord.StoreId);
-        if (format == FormatVersion && stored is { Length: IdBytes })
+        if (format >= FormatVersion && stored is { Length: IdBytes })
         {
             return new StoreIdentity(incarnation, new Guid(stored), isNew);
         }
 
         var id = stored is { Length: IdBytes } ? new Guid(stored) : newId();
         var batch = new RecordBatch();
-        Add(batch, FormatVersion, incarnation);
+        Add(batch, Math.Max(format, FormatVersion), incarnation);
         NodeRecord.Put(batch, NodeRecord.StoreId, id.ToByteArray());
         var outcome = keyspace.Write(batch, sync: true);
         if (outcome.IsWritten)
@@ -64,7 +67,7 @@ internal static class StoreHeader
 
         // The store's new id could not be written, for example because the disk is full. If the
         // format is current, open the store without an id, so that its data can still be read.
-        return format == FormatVersion
+        return format >= FormatVersion
             ? new StoreIdentity(incarnation, Guid.Empty, IsNew: false)
             : throw new StorageException(
                 StorageError.FolderUnusable,
@@ -130,10 +133,10 @@ internal static class StoreHeader
             );
         }
 
-        return format > FormatVersion
+        return format > ObjectsFormat
             ? throw new StorageException(
                 StorageError.NewerFormat,
-                $"storage: {place} has format {format}, expected at most {FormatVersion}: "
+                $"storage: {place} has format {format}, expected at most {ObjectsFormat}: "
                     + "a newer version of Waverless wrote it; run that version or a later one"
             )
             : (format, BinaryPrimitives.ReadUInt32LittleEndian(header[sizeof(uint)..]));

@@ -1,7 +1,5 @@
 using System.Buffers.Binary;
-using System.Numerics;
-using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
+using Waverless.Storage.Native;
 
 namespace Waverless.Storage.History;
 
@@ -16,7 +14,7 @@ internal static class HistoryFrame
     public static void Write(Span<byte> to, ReadOnlySpan<byte> record)
     {
         BinaryPrimitives.WriteInt32LittleEndian(to, record.Length);
-        BinaryPrimitives.WriteUInt32LittleEndian(to[sizeof(int)..], Checksum(record));
+        BinaryPrimitives.WriteUInt32LittleEndian(to[sizeof(int)..], Crc32C.Of(record));
         record.CopyTo(to[HeadBytes..]);
     }
 
@@ -37,23 +35,5 @@ internal static class HistoryFrame
     /// <summary>Returns whether the record of a complete frame matches its checksum.</summary>
     public static bool IsValid(ReadOnlySpan<byte> frame) =>
         BinaryPrimitives.ReadUInt32LittleEndian(frame[sizeof(int)..])
-        == Checksum(frame[HeadBytes..]);
-
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private static uint Checksum(ReadOnlySpan<byte> bytes)
-    {
-        var checksum = uint.MaxValue;
-        var longs = MemoryMarshal.Cast<byte, ulong>(bytes);
-        foreach (var eight in longs)
-        {
-            checksum = BitOperations.Crc32C(checksum, eight);
-        }
-
-        foreach (var one in bytes[(longs.Length * sizeof(ulong))..])
-        {
-            checksum = BitOperations.Crc32C(checksum, one);
-        }
-
-        return ~checksum;
-    }
+        == Crc32C.Of(frame[HeadBytes..]);
 }

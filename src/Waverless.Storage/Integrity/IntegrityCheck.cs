@@ -4,6 +4,7 @@ using Waverless.Storage.Apply;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
 using Waverless.Storage.Moves;
+using Waverless.Storage.Objects;
 
 namespace Waverless.Storage.Integrity;
 
@@ -20,6 +21,9 @@ internal sealed class IntegrityCheck(IKeyspace keyspace, Action verifyFiles)
     private readonly DefectList _defects = new();
     private long _records;
     private long _bytes;
+
+    /// <summary>The places of the chunks that the records refer to.</summary>
+    public ObjectPlaces Objects { get; init; } = new();
 
     /// <summary>Checks the store and returns a report.</summary>
     public IntegrityReport Run(CancellationToken ct)
@@ -61,6 +65,13 @@ internal sealed class IntegrityCheck(IKeyspace keyspace, Action verifyFiles)
     {
         try
         {
+            using var objects = new ObjectCheck(
+                id,
+                new PartitionKeys(number),
+                keyspace,
+                Objects,
+                _defects
+            );
             using var snapshot = keyspace.OpenSnapshot();
             var check = new PartitionCheck(id, new PartitionKeys(number), snapshot, _defects);
             using var cursor = snapshot.OpenCursor(First(number), First(number + 1));
@@ -70,6 +81,7 @@ internal sealed class IntegrityCheck(IKeyspace keyspace, Action verifyFiles)
                 _records++;
                 _bytes += cursor.Key.Length + cursor.Value.Length;
                 check.CheckRecord(cursor.Key, cursor.Value);
+                _bytes += objects.CheckRecord(cursor.Key, cursor.Value, ct);
             }
 
             check.End();

@@ -66,6 +66,9 @@ internal sealed class PartitionCheck(
                 _deferredStored = DeferredRecord.Read(value);
                 Expect(space, rest, _deferredStored is not null);
                 break;
+            case KeySpace.Objects:
+                Expect(space, rest, rest.IsEmpty && value.IsEmpty);
+                break;
             case KeySpace.Commands:
                 Expect(space, rest, rest.Length == 9 && value.Length == 16);
                 break;

@@ -18,7 +18,7 @@ internal static class MovedKeys
     /// for unknown key spaces. The key must not include the partition number.
     /// </summary>
     public static bool IsPartitionKey(ReadOnlySpan<byte> rest) =>
-        rest.Length > 0 && rest[0] is > (byte)KeySpace.Meta and <= (byte)KeySpace.Deferred;
+        rest.Length > 0 && rest[0] is > (byte)KeySpace.Meta and <= (byte)KeySpace.Objects;
 
     /// <summary>
     /// Returns a key in the form that the store uses: prefixed with the partition number.

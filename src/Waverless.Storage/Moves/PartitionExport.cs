@@ -1,12 +1,14 @@
 using Waverless.Kv.Transfer;
+using Waverless.Storage.Apply;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
+using Waverless.Storage.Objects;
 
 namespace Waverless.Storage.Moves;
 
 /// <summary>
 /// Reads the records of a partition from a snapshot, and then the records that have changed since the
-/// snapshot was taken.
+/// snapshot was taken. The records contain the chunks that this node has in files.
 /// </summary>
 internal sealed class PartitionExport : IPartitionExport
 {
@@ -23,10 +25,11 @@ internal sealed class PartitionExport : IPartitionExport
     private readonly TouchedKeys _touched;
     private readonly IKeyspaceView _view;
     private readonly KeyCursor _cursor;
+    private readonly SnapshotChunks _chunks;
     private bool _isAtEnd;
     private byte[] _value = new byte[FirstValueBytes];
 
-    public PartitionExport(IKeyspace keyspace, Partition partition)
+    public PartitionExport(IKeyspace keyspace, ObjectPlaces objects, Partition partition)
     {
         _keyspace = keyspace;
         _partition = partition;
@@ -34,6 +37,7 @@ internal sealed class PartitionExport : IPartitionExport
         // Start tracking changed keys before the snapshot is taken, so that no write is missed.
         _touched = new TouchedKeys(TouchedMax);
         partition.TrackKeys(_touched);
+        _chunks = new SnapshotChunks(objects, partition.Keys);
         _view = keyspace.OpenSnapshot();
         _cursor = MovedKeys.OpenAll(_view, partition.Keys.Number);
     }
@@ -58,7 +62,7 @@ internal sealed class PartitionExport : IPartitionExport
             }
 
             var rest = _cursor.Key[MovedKeys.NumberBytes..];
-            into.Add(new MovedRecord(rest.ToArray(), _cursor.Value.ToArray()));
+            into.Add(new MovedRecord(rest.ToArray(), Copy(rest, _cursor.Value)));
         }
 
         return true;
@@ -91,7 +95,13 @@ internal sealed class PartitionExport : IPartitionExport
         _partition.TrackKeys(null);
         _cursor.Dispose();
         _view.Dispose();
+        _chunks.Dispose();
     }
+
+    private byte[] Copy(ReadOnlySpan<byte> rest, ReadOnlySpan<byte> stored) =>
+        rest is [(byte)KeySpace.Records, .. var key] && ChunkRun.IsContent(key)
+            ? _chunks.Inline(stored)
+            : stored.ToArray();
 
     /// <summary>
     /// Finds the keys that were written to a range after the range was deleted. Marks these keys as
@@ -123,7 +133,7 @@ internal sealed class PartitionExport : IPartitionExport
 
             if (length <= _value.Length)
             {
-                return _value.AsSpan(0, length).ToArray();
+                return Copy(rest, _value.AsSpan(0, length));
             }
 
             _value = new byte[length];

@@ -46,6 +46,9 @@ internal static partial class Posix
     public static partial int lockf(SafeFileHandle file, int command, nint length);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int link(string file, string name);
+
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int sysctlbyname(
         string name,
         Span<byte> value,

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using System.Numerics;
 using System.Runtime.InteropServices;
+using Waverless.Storage.Native;
 
 namespace Waverless.Storage.Recovery;
 
@@ -165,19 +165,7 @@ internal sealed class LogReader(string path, bool keepsContent) : IDisposable
 
     private static bool HasValidChecksum(ReadOnlySpan<byte> fragment, int length)
     {
-        var crc = uint.MaxValue;
-        var rest = fragment.Slice(HeaderBytes - 1, length + 1);
-        for (; rest.Length >= sizeof(ulong); rest = rest[sizeof(ulong)..])
-        {
-            crc = BitOperations.Crc32C(crc, BinaryPrimitives.ReadUInt64LittleEndian(rest));
-        }
-
-        foreach (var b in rest)
-        {
-            crc = BitOperations.Crc32C(crc, b);
-        }
-
-        crc = ~crc;
+        var crc = Crc32C.Of(fragment.Slice(HeaderBytes - 1, length + 1));
         var masked = ((crc >> 15) | (crc << 17)) + MaskDelta;
         return masked == BinaryPrimitives.ReadUInt32LittleEndian(fragment);
     }

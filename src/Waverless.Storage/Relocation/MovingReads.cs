@@ -3,7 +3,9 @@ using Waverless.Kv;
 
 namespace Waverless.Storage.Relocation;
 
-/// <summary>Reads a partition that is being repartitioned. Only a snapshot can skip hidden records.</summary>
+/// <summary>
+/// Reads through a snapshot, which alone can skip the hidden records of a repartitioning and read objects.
+/// </summary>
 internal static class MovingReads
 {
     public static async ValueTask<KvRead> GetAsync(

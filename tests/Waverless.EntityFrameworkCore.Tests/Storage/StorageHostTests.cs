@@ -228,8 +228,8 @@ public sealed class StorageHostTests(Databases databases)
         );
 
         await using var db = database.Open();
-        await db.Database.ExecuteSqlRawAsync("UPDATE WaverlessCluster SET Format = 2", Ct);
-        await FailsAsync("have format 2", StartAsync(database, databases.NewPath()));
+        await db.Database.ExecuteSqlRawAsync("UPDATE WaverlessCluster SET Format = 3", Ct);
+        await FailsAsync("have format 3", StartAsync(database, databases.NewPath()));
 
         static Action<IWaverlessBuilder> Named(string name) =>
             waverless => waverless.Configure(options => options.ClusterName = name);

@@ -151,9 +151,9 @@ public sealed class FormatTests
         var database = SharedServer.NewSchema();
         await (await PostgresHost.StartAsync(database)).DisposeAsync();
         Assert.Equal("3 false", await SqlDatabase.RunAsync(database, State));
-        await SqlDatabase.RunAsync(database, "UPDATE wv_cluster SET format = 4");
+        await SqlDatabase.RunAsync(database, "UPDATE wv_cluster SET format = 5");
         Assert.Contains(
-            "have format 4",
+            "have format 5",
             await PostgresHost.RefusalAsync(w => w.UsePostgres(database)),
             StringComparison.Ordinal
         );

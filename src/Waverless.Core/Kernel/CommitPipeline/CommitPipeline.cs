@@ -274,9 +274,7 @@ internal sealed class CommitPipeline(
             finished = completions.TakeInto(commit, partition);
         }
 
-        var touched = blobs.Owners.AreTouchedBy(commit, partition)
-            ? partition
-            : default(PartitionId?);
+        var touched = blobs.Owners.FindTouched(commit, partition);
         var hasRecords =
             commit.SystemCount > 0 && origin is { IsRoot: false } or { Records: not null };
         var committing = hasRecords
@@ -333,8 +331,12 @@ internal sealed class CommitPipeline(
             finished = completions.TakeInto(commit, partition);
         }
 
-        var isTouched = forwarded.HasDeletionMark || blobs.Owners.AreTouchedBy(commit, partition);
-        var touched = isTouched ? partition : default(PartitionId?);
+        var touched = blobs.Owners.FindTouched(commit, partition);
+        if (forwarded.HasDeletionMark)
+        {
+            touched ??= new(partition, []);
+        }
+
         var committing = engine.CommitAsync(partition, commit, ct);
         var settling = AfterCommitAsync(committing, finished, touched, default, delayed: 0);
         var result = forwarded.AssignedBlob is { } named
@@ -411,7 +413,7 @@ internal sealed class CommitPipeline(
     private ValueTask<CommitResult> AddFollowUps(
         ValueTask<CommitResult> committing,
         ICompletions? finished,
-        PartitionId? touched,
+        TouchedBlobs? touched,
         CascadeRef cascade,
         int delayed
     )
@@ -427,7 +429,7 @@ internal sealed class CommitPipeline(
     private async ValueTask<CommitResult> AfterCommitAsync(
         ValueTask<CommitResult> committing,
         ICompletions? finished,
-        PartitionId? touched,
+        TouchedBlobs? touched,
         CascadeRef cascade,
         int delayed
     )
@@ -439,9 +441,9 @@ internal sealed class CommitPipeline(
             cascades.Deferred(cascade, delayed);
         }
 
-        if (touched is { } partition)
+        if (touched is not null)
         {
-            blobs.CheckIfLocal(partition);
+            blobs.OnTouched(touched);
         }
 
         return result;

@@ -33,6 +33,9 @@ internal sealed class KeyEraser(
     /// <summary>The failures in the cluster's database. Null if there is no database.</summary>
     public IFailureStore? Failures { get; init; }
 
+    /// <summary>Whether the host keeps objects in a bucket.</summary>
+    public bool HasBucket { get; init; }
+
     /// <summary>Erases a key of an app from the histories of all nodes. Returns an error, or null.</summary>
     public Func<string, KvKey, CancellationToken, Task<string?>>? EraseHistories { get; init; }
 
@@ -63,6 +66,7 @@ internal sealed class KeyEraser(
 
         return await EraseChangesAsync(partition, key, lastChange, ct)
             ?? await EraseBlobsAsync(partition, key, until)
+            ?? (isBuiltIn ? await EraseObjectsAsync(partition, key, ct) : null)
             ?? (isBuiltIn ? await EraseCopiesAsync(partition, key, until, ct) : null)
             ?? await EraseInvocationsAsync(partition, key, ct)
             ?? (isStable ? null : Incomplete(key, $"App '{app}' is being repartitioned."));
@@ -119,6 +123,46 @@ internal sealed class KeyEraser(
         catch (StorageException failure)
         {
             return Incomplete(key, failure.Message, failure.Code);
+        }
+    }
+
+    private async ValueTask<CommitResult?> EraseObjectsAsync(
+        PartitionId home,
+        KvKey key,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            await foreach (var partition in FindObjectPlacesAsync(home))
+            {
+                var result = await SendAsync(partition, new(ErasureStep.Objects, key), ct);
+                if (!result.IsCommitted && result.Status != CommitStatus.ConditionFailed)
+                {
+                    return Incomplete(key, result.Reason, result.Code);
+                }
+            }
+
+            return null;
+        }
+        catch (StorageException failure)
+        {
+            return Incomplete(key, failure.Message, failure.Code);
+        }
+    }
+
+    /// <summary>A bucket also keeps the objects that a key had before a repartitioning.</summary>
+    private async IAsyncEnumerable<PartitionId> FindObjectPlacesAsync(PartitionId home)
+    {
+        yield return home;
+        var count = HasBucket && home.Epoch > PartitionId.PlainEpoch ? PartitionId.CountMax : 0;
+        foreach (var number in Enumerable.Range(0, count).Where(number => number != home.Number))
+        {
+            var other = new RecordReader(commits.Engine, new PartitionId(home.App, number));
+            if (await other.ReadEntryAsync(ObjectKeys.Home.Utf8) is not null)
+            {
+                yield return other.Home;
+            }
         }
     }
 

@@ -48,7 +48,8 @@ internal sealed class PartitionEraser(
     /// <summary>Returns whether a system record stays in a partition after a deletion.</summary>
     public static bool IsKept(KvEntry record) =>
         record.Key.Span.SequenceEqual(PartitionFence.Key)
-        || record.Key.Span.SequenceEqual(AppGeneration.Key);
+        || record.Key.Span.SequenceEqual(AppGeneration.Key)
+        || ObjectKeys.Contains(record.Key.Span);
 
     /// <summary>Deletes everything except the outbox. Can be repeated.</summary>
     /// <exception cref="StorageException">The partition is unavailable.</exception>
@@ -123,7 +124,7 @@ internal sealed class PartitionEraser(
 
     private async Task EraseAsync(KeyArea area)
     {
-        var range = KvRange.Prefix(default, PageMax);
+        var range = KvRange.Prefix(default, PageMax) with { IsKeysOnly = true };
         for (KvKey? next = range.From; next is { } from; )
         {
             var page = await store.ScanAsync(at, area, range.ContinueAt(from));

@@ -102,6 +102,12 @@ internal enum Failpoint
     /// </summary>
     BlobDoomed,
 
+    /// <summary>An object was written, but no commit refers to it.</summary>
+    ObjectWritten,
+
+    /// <summary>The last reference to a file of objects was removed, but the file still exists.</summary>
+    ObjectFreed,
+
     /// <summary>A package was stored, but is not in the catalog yet.</summary>
     PackageStored,
 

@@ -40,6 +40,9 @@ internal sealed record MemoryBudget(long HeapBytes)
     /// <summary>The summaries from which jobs are counted and filtered.</summary>
     public long JobSummaryBytes => HeapBytes / 32;
 
+    /// <summary>The chunks that the writers of blobs collect for one object.</summary>
+    public long BlobBytes => HeapBytes / 32;
+
     /// <summary>Values of other nodes.</summary>
     public long CachedBytes => HeapBytes / 16;
 

@@ -131,7 +131,8 @@ internal sealed class TenantMeter
             }
             else if (StorageRules.CountsTowardQuota(area, key))
             {
-                Add(area, key, new(area == KeyArea.Data ? 1 : 0, key.Length + value.Length));
+                var bytes = key.Length + StoredValue.Length(cursor.Value, cursor.Value.Length);
+                Add(area, key, new(area == KeyArea.Data ? 1 : 0, bytes));
             }
 
             Apply();

@@ -71,7 +71,7 @@ internal readonly record struct Usage(long Keys, long Bytes)
     /// </summary>
     public Usage With(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
     {
-        var bytes = key.Length + StoredValue.Bytes(stored).Length;
+        var bytes = key.Length + StoredValue.Length(stored, stored.Length);
         return space switch
         {
             KeySpace.Values => new Usage(Keys + 1, Bytes + bytes),

@@ -1,6 +1,7 @@
 using Waverless.Maintenance;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Keyspaces;
+using Waverless.Storage.Objects;
 
 namespace Waverless.Storage.Engine;
 
@@ -26,6 +27,9 @@ internal sealed class RecordCount(IKeyspace keyspace)
     /// <summary>Total of all added ranges.</summary>
     public SizeEstimate Result => new(_count, _bytes, !_isEstimate);
 
+    /// <summary>The part of the bytes that is in the node's files of objects.</summary>
+    public long FileBytes { get; private set; }
+
     /// <summary>Adds all records of one kind in a partition.</summary>
     public RecordCount Add(PartitionKeys keys, KeySpace space)
     {
@@ -41,7 +45,7 @@ internal sealed class RecordCount(IKeyspace keyspace)
     {
         byte[] from = [.. new byte[PartitionKeys.PrefixBytes], .. Kv.BlobKeys.ChunkPrefix];
         keys.Prefix(from, KeySpace.Records);
-        return Add(from, [.. from[..^1], (byte)(from[^1] + 1)]);
+        return Add(from, [.. from[..^1], (byte)(from[^1] + 1)], areChunks: true);
     }
 
     /// <summary>
@@ -60,9 +64,10 @@ internal sealed class RecordCount(IKeyspace keyspace)
     /// Adds the records of a key range. <paramref name="from"/> is inclusive, and
     /// <paramref name="to"/> is exclusive.
     /// </summary>
-    public RecordCount Add(byte[] from, byte[] to)
+    public RecordCount Add(byte[] from, byte[] to, bool areChunks = false)
     {
         var (count, bytes) = (0L, 0L);
+        var (objectBytes, fileBytes) = (0L, 0L);
         byte[]? rest = null;
         using (var cursor = keyspace.OpenCursor(from, to))
         {
@@ -70,6 +75,12 @@ internal sealed class RecordCount(IKeyspace keyspace)
             {
                 count++;
                 bytes += cursor.Key.Length + cursor.Value.Length;
+                if (areChunks && ChunkReference.In(cursor.Value) is { } chunk)
+                {
+                    objectBytes += chunk.Length - ChunkReference.Bytes;
+                    fileBytes += chunk.Object.IsInBucket ? 0 : chunk.Length;
+                }
+
                 _counted++;
                 rest =
                     (_counted >= SizeEstimate.CountedMax || bytes >= SampleBytes)
@@ -79,15 +90,11 @@ internal sealed class RecordCount(IKeyspace keyspace)
             }
         }
 
-        if (rest is not null)
-        {
-            _isEstimate = true;
-            var factor = Factor(from, rest, to);
-            (count, bytes) = ((long)(count * factor), (long)(bytes * factor));
-        }
-
-        _count += count;
-        _bytes += bytes;
+        var factor = rest is null ? 1 : Factor(from, rest, to);
+        _isEstimate |= rest is not null;
+        _count += (long)(count * factor);
+        _bytes += (long)((bytes + objectBytes) * factor);
+        FileBytes += (long)(fileBytes * factor);
         return this;
     }
 

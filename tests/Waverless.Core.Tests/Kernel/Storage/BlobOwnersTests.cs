@@ -10,9 +10,9 @@ public sealed class BlobOwnersTests
     public void Only_a_commit_to_the_same_key_and_partition_touches_a_tracked_key()
     {
         _owners.Track(P, "k", "1");
-        Assert.True(_owners.AreTouchedBy(Deleting("k"), P));
-        Assert.False(_owners.AreTouchedBy(Deleting("other"), P));
-        Assert.False(_owners.AreTouchedBy(Deleting("k"), new PartitionId("shop", 1)));
+        Assert.NotNull(_owners.FindTouched(Deleting("k"), P));
+        Assert.Null(_owners.FindTouched(Deleting("other"), P));
+        Assert.Null(_owners.FindTouched(Deleting("k"), new PartitionId("shop", 1)));
     }
 
     [Fact]
@@ -21,9 +21,9 @@ public sealed class BlobOwnersTests
         _owners.Track(P, "k", "old");
         _owners.Track(P, "k", "new");
         _owners.Untrack(P, "k", "old");
-        Assert.True(_owners.AreTouchedBy(Deleting("k"), P));
+        Assert.NotNull(_owners.FindTouched(Deleting("k"), P));
         _owners.Untrack(P, "k", "new");
-        Assert.False(_owners.AreTouchedBy(Deleting("k"), P));
+        Assert.Null(_owners.FindTouched(Deleting("k"), P));
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class BlobOwnersTests
         _owners.Track(P, "k", "1");
         _owners.Untrack(P, "k", "1");
         _owners.Untrack(P, "k", "1");
-        Assert.False(_owners.AreTouchedBy(Deleting("k"), P));
+        Assert.Null(_owners.FindTouched(Deleting("k"), P));
     }
 
     [Fact]
@@ -45,10 +45,19 @@ public sealed class BlobOwnersTests
         }
 
         _owners.Track(P, "late", "new");
-        Assert.False(_owners.AreTouchedBy(Deleting("late"), P));
+        Assert.Null(_owners.FindTouched(Deleting("late"), P));
         _owners.Untrack(P, "k0", "0");
         _owners.Track(P, "late", "new");
-        Assert.True(_owners.AreTouchedBy(Deleting("late"), P));
+        Assert.NotNull(_owners.FindTouched(Deleting("late"), P));
+    }
+
+    [Fact]
+    public void Every_key_is_touched_until_the_blobs_of_its_partition_are_known()
+    {
+        _owners.SetUnknown(P, isUnknown: true);
+        Assert.NotNull(_owners.FindTouched(Deleting("k"), P));
+        _owners.SetUnknown(P, isUnknown: false);
+        Assert.Null(_owners.FindTouched(Deleting("k"), P));
     }
 
     private static Commit Deleting(KvKey key)

@@ -32,8 +32,12 @@ internal sealed class BlobKind() : RecordKind("blob/", RecordExport.None, null),
         if (entry is not null && BlobKeys.KindOf(key.Span) == BlobRecord.Doomed)
         {
             // The chunks are deleted here, so their copies would have no owner.
+            var chunks = BlobKeys.Chunks(id.Span) with
+            {
+                IsKeysOnly = true,
+            };
             return await placement
-                .Store.AllAsync(placement.At, KeyArea.System, BlobKeys.Chunks(id.Span))
+                .Store.AllAsync(placement.At, KeyArea.System, chunks)
                 .Select(chunk => placement.To(placement.At, chunk.Key, null))
                 .ToListAsync();
         }

@@ -26,6 +26,7 @@ internal static class KernelKinds
             new UnownedKind("replay-check/"),
             new UnownedKind(RunMarksRecord.Key),
             new UnownedKind("triggers/"),
+            new UnownedKind(ObjectKeys.Prefix),
         ];
 
     private sealed class SetKind()

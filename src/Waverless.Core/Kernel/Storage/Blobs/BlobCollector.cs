@@ -10,7 +10,7 @@ namespace Waverless.Kv;
 /// overwritten, is deleted or expires.
 /// </summary>
 /// <remarks>
-/// A partition is checked at node startup and after each write to a key that may have a blob. Only
+/// A partition is checked at node startup, and a key that may have a blob is checked after each write. Only
 /// one check per partition runs at a time.
 /// </remarks>
 internal sealed class BlobCollector : IDisposable
@@ -29,6 +29,7 @@ internal sealed class BlobCollector : IDisposable
     private readonly SystemCommits _commits;
     private readonly BackgroundTasks _tasks;
     private readonly Func<PartitionId, bool> _isLocal;
+    private readonly BlobChecks _checks = new();
 
     // Blobs that this node is writing. They must not be deleted, because they can still become the
     // value of a key.
@@ -87,7 +88,7 @@ internal sealed class BlobCollector : IDisposable
         _writing.TryRemove(blob, out _);
         if (_isLocal(partition))
         {
-            Signal(partition);
+            Signal(partition, [new(key, blob)]);
         }
         else
         {
@@ -95,9 +96,17 @@ internal sealed class BlobCollector : IDisposable
         }
     }
 
+    /// <summary>Requests a check of written keys, and of the blobs that are marked for deletion.</summary>
+    public void OnTouched(TouchedBlobs touched)
+    {
+        if (_isLocal(touched.Partition))
+        {
+            Signal(touched.Partition, touched.Suspects);
+        }
+    }
+
     /// <summary>
-    /// Requests a check for unused blobs in a partition. Called after a write to a key that may have
-    /// a blob. Does nothing if another node owns the partition.
+    /// Requests a check of all blobs in a partition. Does nothing if another node owns the partition.
     /// </summary>
     public void CheckIfLocal(PartitionId partition)
     {
@@ -118,6 +127,8 @@ internal sealed class BlobCollector : IDisposable
             _arrived[partition] = true;
         }
 
+        // The check can read a key just before a commit replaces its blob.
+        Owners.SetUnknown(partition, isUnknown: true);
         Signal(partition);
     }
 
@@ -167,9 +178,10 @@ internal sealed class BlobCollector : IDisposable
 
     public void Dispose() => Leases?.Dispose();
 
-    /// <summary>Requests a check for unused blobs in a partition.</summary>
-    private void Signal(PartitionId partition)
+    /// <summary>Requests a check of some blobs in a partition, or of all.</summary>
+    private void Signal(PartitionId partition, IReadOnlyList<BlobSuspect>? suspects = null)
     {
+        _checks.Add(partition, suspects);
         if (_states.AddOrUpdate(partition, 1, static (_, state) => state + 1) == 1)
         {
             _tasks.Start(() => RunAsync(partition with { Epoch = 0 }));
@@ -219,6 +231,66 @@ internal sealed class BlobCollector : IDisposable
 
     private async Task CollectAsync(PartitionId partition)
     {
+        try
+        {
+            if (_checks.Take(partition) is { } suspects)
+            {
+                await CheckAsync(partition, suspects);
+            }
+            else
+            {
+                _checks.OnCounted(partition, await CheckAllAsync(partition));
+            }
+        }
+        catch
+        {
+            _checks.Add(partition, suspects: null);
+            throw;
+        }
+
+        await DeleteMarkedAsync(partition, endsAtStop: true);
+    }
+
+    private async Task CheckAsync(PartitionId partition, List<BlobSuspect> suspects)
+    {
+        var records = new RecordReader(_engine, partition);
+        foreach (var (key, named) in suspects.Distinct().TakeWhile(_ => !_tasks.IsStopping))
+        {
+            foreach (var id in named is { } one ? [one] : Owners.BlobsOf(partition, key))
+            {
+                if (IsBeingWritten(id))
+                {
+                    continue;
+                }
+
+                if (await records.ReadEntryAsync(BlobKeys.Owner(id.Span)) is not { } owner)
+                {
+                    Owners.Untrack(partition, key, id);
+                    continue;
+                }
+
+                // The request that follows an arrival has yet to grant the leases.
+                var mayBeWritten = _arrived.ContainsKey(partition);
+                await CheckAsync(partition, id, new KvKey(owner.Value), mayBeWritten);
+            }
+        }
+    }
+
+    private async Task CheckAsync(PartitionId partition, KvKey id, KvKey key, bool mayBeWritten)
+    {
+        if (!await MarkIfOrphanAsync(partition, id, key, mayBeWritten))
+        {
+            Signal(partition, [new(key, id)]);
+        }
+    }
+
+    private bool IsBeingWritten(KvKey id) =>
+        _writing.ContainsKey(id) || Leases?.HasLease(id) == true;
+
+    /// <summary>Checks all blobs of a partition, and returns their number.</summary>
+    private async Task<int> CheckAllAsync(PartitionId partition)
+    {
+        var count = 0;
         var arrived = _arrived.TryRemove(partition, out _);
         try
         {
@@ -226,10 +298,11 @@ internal sealed class BlobCollector : IDisposable
                 var owner in EntriesAsync(partition, BlobKeys.Owners(), endsAtStop: true)
             )
             {
+                count++;
                 var id = BlobKeys.IdOf(owner.Key.Span);
-                if (!_writing.ContainsKey(id) && Leases?.HasLease(id) != true)
+                if (!IsBeingWritten(id))
                 {
-                    await MarkIfOrphanAsync(partition, id, new KvKey(owner.Value), arrived);
+                    await CheckAsync(partition, id, new KvKey(owner.Value), arrived);
                 }
             }
         }
@@ -239,8 +312,12 @@ internal sealed class BlobCollector : IDisposable
             _arrived[partition] = true;
             throw;
         }
+        finally
+        {
+            Owners.SetUnknown(partition, isUnknown: false);
+        }
 
-        await DeleteMarkedAsync(partition, endsAtStop: true);
+        return count;
     }
 
     /// <summary>Deletes the chunks of the blobs that are marked for deletion.</summary>
@@ -302,12 +379,10 @@ internal sealed class BlobCollector : IDisposable
         }
 
         commit.Delete(BlobKeys.Owner(id.Span), KeyArea.System);
-        commit.Put(BlobKeys.DeletionMark(id.Span), default, KeyArea.System);
+        commit.Put(BlobKeys.DeletionMark(id.Span), key.Span, KeyArea.System);
         var result = await _commits.CommitAsync(partition, commit, CancellationToken.None);
         if (result.Status == CommitStatus.ConditionFailed)
         {
-            // The blob's key has changed since it was read. That change triggers another check for
-            // unused blobs.
             return false;
         }
 
@@ -348,7 +423,8 @@ internal sealed class BlobCollector : IDisposable
     {
         var commit = new Commit();
         var count = 0;
-        await foreach (var chunk in EntriesAsync(partition, BlobKeys.Chunks(id.Span), endsAtStop))
+        var chunks = BlobKeys.Chunks(id.Span) with { IsKeysOnly = true };
+        await foreach (var chunk in EntriesAsync(partition, chunks, endsAtStop))
         {
             commit.Delete(chunk.Key.Span, KeyArea.System);
             if (++count % ChunksPerCommit == 0)

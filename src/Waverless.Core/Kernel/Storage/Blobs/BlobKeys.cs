@@ -22,6 +22,16 @@ internal static class BlobKeys
     /// <summary>Returns whether a record of the system area is a chunk of a blob.</summary>
     public static bool IsChunk(ReadOnlySpan<byte> key) => key.StartsWith(ChunkPrefix);
 
+    /// <summary>Returns the number of a chunk of content. Null for headers and other records.</summary>
+    public static uint? NumberOf(ReadOnlySpan<byte> key) =>
+        key.Length == ChunkPrefix.Length + IdBytes + sizeof(uint)
+        && IsChunk(key)
+        && BinaryPrimitives.ReadUInt32BigEndian(key[^sizeof(uint)..])
+            is < uint.MaxValue
+                and var number
+            ? number
+            : null;
+
     /// <summary>Returns the key of a chunk.</summary>
     public static byte[] Chunk(ReadOnlySpan<byte> id, uint number)
     {
@@ -49,7 +59,10 @@ internal static class BlobKeys
     /// </summary>
     public static byte[] Owner(ReadOnlySpan<byte> id) => [.. OwnerPrefix, .. id];
 
-    /// <summary>Returns the key of the record that marks a blob for deletion.</summary>
+    /// <summary>
+    /// Returns the key of the record that marks a blob for deletion. The record contains the blob's key, or
+    /// is empty.
+    /// </summary>
     public static byte[] DeletionMark(ReadOnlySpan<byte> id) => [.. DeletionPrefix, .. id];
 
     /// <summary>Returns the range of all owner records.</summary>

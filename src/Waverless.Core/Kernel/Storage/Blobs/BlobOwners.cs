@@ -15,6 +15,7 @@ internal sealed class BlobOwners
     private readonly Lock _lock = new();
     private readonly Dictionary<(PartitionId, KvKey), HashSet<KvKey>> _blobs = [];
     private readonly Dictionary<(PartitionId, KvKey Blob), KvKey> _keys = [];
+    private readonly HashSet<PartitionId> _unknown = [];
     private volatile bool _any;
 
     /// <summary>Starts tracking a blob of a key, in place of the blob's earlier key.</summary>
@@ -45,6 +46,24 @@ internal sealed class BlobOwners
         }
     }
 
+    /// <summary>Sets whether any key of a partition may have a blob that is not tracked yet.</summary>
+    public void SetUnknown(PartitionId partition, bool isUnknown)
+    {
+        lock (_lock)
+        {
+            if (isUnknown)
+            {
+                _unknown.Add(partition);
+            }
+            else
+            {
+                _unknown.Remove(partition);
+            }
+
+            _any = _unknown.Count > 0 || _blobs.Count > 0;
+        }
+    }
+
     /// <summary>Stops tracking a blob of a key.</summary>
     public void Untrack(PartitionId partition, KvKey key, KvKey blob)
     {
@@ -63,24 +82,35 @@ internal sealed class BlobOwners
         }
     }
 
-    /// <summary>Returns whether a commit changes a key that may have a blob.</summary>
-    public bool AreTouchedBy(Commit commit, PartitionId partition)
+    /// <summary>Returns the keys that a commit changes and that may have blobs. Null for none.</summary>
+    public TouchedBlobs? FindTouched(Commit commit, PartitionId partition)
     {
         if (!_any || commit.MutationCount == 0)
         {
-            return false;
+            return null;
         }
 
+        TouchedBlobs? touched = null;
         var reader = commit.Read();
         while (reader.TryRead(out var o))
         {
             if (o.ChangesData && IsTracked(partition, o.Key))
             {
-                return true;
+                touched ??= new(partition, []);
+                touched.Suspects.Add(new(new KvKey(o.Key.ToArray())));
             }
         }
 
-        return false;
+        return touched;
+    }
+
+    /// <summary>Returns the tracked blobs of a key.</summary>
+    public KvKey[] BlobsOf(PartitionId partition, KvKey key)
+    {
+        lock (_lock)
+        {
+            return [.. _blobs.GetValueOrDefault((partition, key)) ?? []];
+        }
     }
 
     /// <summary>Stops tracking the blobs of a partition whose data was deleted.</summary>
@@ -104,7 +134,8 @@ internal sealed class BlobOwners
     {
         lock (_lock)
         {
-            return _blobs.ContainsKey((partition, new KvKey(key.ToArray())));
+            return _unknown.Contains(partition)
+                || _blobs.ContainsKey((partition, new KvKey(key.ToArray())));
         }
     }
 }

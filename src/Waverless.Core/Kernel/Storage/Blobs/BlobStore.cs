@@ -26,6 +26,9 @@ internal sealed class BlobStore(
     /// <summary>Maximum size of a blob in bytes.</summary>
     public long BytesMax => bytesMax;
 
+    /// <summary>Null if the store keeps chunks itself. Each commit then has one chunk.</summary>
+    public BlobBatches? Batches { get; init; }
+
     /// <summary>Starts to write a blob for a key.</summary>
     /// <param name="partition">Partition of the key.</param>
     /// <param name="key">The key.</param>
@@ -139,7 +142,7 @@ internal sealed class BlobStore(
         return new KvBlobReader(snapshot, key, number, value, headers);
     }
 
-    /// <summary>Commits a chunk of a blob.</summary>
+    /// <summary>Commits chunks of a blob.</summary>
     public ValueTask<CommitResult> CommitAsync(
         PartitionId partition,
         Commit commit,

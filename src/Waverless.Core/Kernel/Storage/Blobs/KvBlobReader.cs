@@ -6,7 +6,7 @@ namespace Waverless.Kv;
 /// <summary>
 /// Provides random read access to a key's value, which can be a blob or a regular value. The content
 /// does not change while the reader is open, even if the key is changed or deleted. The store keeps the
-/// content on disk until the reader is disposed. Not thread-safe.
+/// content until the reader is disposed, unless the key is erased. Not thread-safe.
 /// </summary>
 public sealed class KvBlobReader : IDisposable
 {
@@ -14,6 +14,7 @@ public sealed class KvBlobReader : IDisposable
     // cancelled function may still be reading.
     private readonly Lock _lock = new();
     private readonly IReadSnapshot _snapshot;
+    private readonly BlobBuffer _buffer = new();
     private bool _isDisposed;
     private readonly KvKey _key;
     private readonly BlobDescriptor? _descriptor;
@@ -76,7 +77,7 @@ public sealed class KvBlobReader : IDisposable
     /// end of the blob.
     /// </returns>
     /// <exception cref="StorageException">
-    /// The store is closed or failed. <c>Corrupted</c>: a chunk of the blob is missing.
+    /// The store is closed or failed. <c>Corrupted</c>: a chunk of the blob is missing or damaged.
     /// </exception>
     public async ValueTask<int> ReadAsync(
         long offset,
@@ -91,16 +92,14 @@ public sealed class KvBlobReader : IDisposable
             return 0;
         }
 
-        var inChunk = offset;
-        if (_descriptor is { } descriptor)
+        if (_descriptor is not { } descriptor)
         {
-            await LoadAsync(descriptor, offset / descriptor.ChunkBytes, ct);
-            inChunk = offset % descriptor.ChunkBytes;
+            return Copy(offset, into);
         }
 
-        var count = (int)Math.Min(into.Length, _chunk.Length - inChunk);
-        _chunk.Slice((int)inChunk, count).CopyTo(into);
-        return count;
+        using var use = _buffer.Use(this);
+        await LoadAsync(descriptor, offset / descriptor.ChunkBytes, ct);
+        return Copy(offset % descriptor.ChunkBytes, into);
     }
 
     /// <summary>Copies a part of the blob to a stream.</summary>
@@ -149,6 +148,15 @@ public sealed class KvBlobReader : IDisposable
             _isDisposed = true;
             _snapshot.Dispose();
         }
+
+        _buffer.Close();
+    }
+
+    private int Copy(long inChunk, Memory<byte> into)
+    {
+        var count = (int)Math.Min(into.Length, _chunk.Length - inChunk);
+        _chunk.Slice((int)inChunk, count).CopyTo(into);
+        return count;
     }
 
     private async ValueTask LoadAsync(BlobDescriptor descriptor, long number, CancellationToken ct)
@@ -158,13 +166,14 @@ public sealed class KvBlobReader : IDisposable
             return;
         }
 
-        var into = new ArrayBufferWriter<byte>(descriptor.ChunkBytes);
+        _chunkNumber = -1;
+        _buffer.Clear();
         var key = new KvKey(BlobKeys.Chunk(descriptor.Id.Span, (uint)number));
         ValueTask<KvRead> reading;
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            reading = _snapshot.GetAsync(key, KeyArea.System, into, ct);
+            reading = _snapshot.GetAsync(key, KeyArea.System, _buffer, ct);
         }
 
         var read = await reading;
@@ -179,6 +188,7 @@ public sealed class KvBlobReader : IDisposable
         }
 
         BytesLoaded += read.Length;
-        (_chunk, _chunkNumber) = (into.WrittenMemory, number);
+        _chunk = _buffer.Written;
+        _chunkNumber = number;
     }
 }

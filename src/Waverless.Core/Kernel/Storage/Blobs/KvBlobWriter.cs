@@ -19,9 +19,15 @@ public sealed class KvBlobWriter : IAsyncDisposable
     private readonly PartitionId _partition;
     private readonly KvKey _key;
     private readonly KvKey _id;
-    private readonly byte[] _chunk = new byte[BlobStore.ChunkBytes];
-    private int _inChunk;
+    private readonly BlobBuffer _buffer;
     private uint _chunks;
+
+    // The commit with the chunks that are not stored yet, and the number of chunks that still fit into it.
+    private Commit? _pending;
+    private int _room;
+
+    // Set before the last chunk, which can be short, is added.
+    private bool _hasEnded;
     private bool _hasOwner;
     private long _lastCommit;
     private readonly bool _isFromInvocation;
@@ -41,6 +47,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
     {
         (_blobs, _partition, _key, _id) = (blobs, partition, key, id);
         _isFromInvocation = isOfInvocation;
+        _buffer = new BlobBuffer(blobs.Batches);
     }
 
     /// <summary>Number of bytes written so far.</summary>
@@ -96,7 +103,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
     {
         CallerContext.Leave();
         ObjectDisposedException.ThrowIf(_isDisposed, this);
-        if (_blob is not null)
+        if (_hasEnded)
         {
             throw new InvalidOperationException("Cannot append to a blob that is complete.");
         }
@@ -109,14 +116,13 @@ public sealed class KvBlobWriter : IAsyncDisposable
             );
         }
 
+        using var use = _buffer.Use(this);
         while (!bytes.IsEmpty)
         {
-            var count = Math.Min(bytes.Length, _chunk.Length - _inChunk);
-            bytes[..count].CopyTo(_chunk.AsMemory(_inChunk));
+            var count = Math.Min(bytes.Length, BlobStore.ChunkBytes - _buffer.Length);
+            Append(bytes.Span[..count]);
             bytes = bytes[count..];
-            _inChunk += count;
-            Length += count;
-            if (_inChunk == _chunk.Length)
+            if (_pending is not null && _room <= 0)
             {
                 await FlushAsync(default, ct);
             }
@@ -139,11 +145,19 @@ public sealed class KvBlobWriter : IAsyncDisposable
         if (_blob is null)
         {
             var headers = new BlobHeaders(ContentType, FileName);
-            if (_inChunk > 0 || !_hasOwner || !headers.IsEmpty)
+            using var use = _buffer.Use(this);
+            _hasEnded = true;
+            if (_buffer.Length > 0)
+            {
+                AddChunk(_buffer.Written.Span);
+            }
+
+            if (_pending is not null || !_hasOwner || !headers.IsEmpty)
             {
                 await FlushAsync(headers, ct);
             }
 
+            _buffer.Close();
             var descriptor = new BlobDescriptor(_id, Length, BlobStore.ChunkBytes);
             _blob = new KvBlob(_name ?? _key, descriptor)
             {
@@ -184,12 +198,14 @@ public sealed class KvBlobWriter : IAsyncDisposable
     {
         _isGivenUp = true;
         _isDisposed = true;
+        _buffer.Close();
     }
 
     /// <summary>Deletes the blob in the background unless it was committed.</summary>
     public ValueTask DisposeAsync()
     {
         _isDisposed = true;
+        _buffer.Close();
         if (!_isFromInvocation)
         {
             Release();
@@ -202,6 +218,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
     internal void Release()
     {
         _isDisposed = true;
+        _buffer.Close();
         if (Interlocked.Exchange(ref _isReleased, 1) == 0)
         {
             _blobs.Release(_partition, _key, _id);
@@ -215,15 +232,41 @@ public sealed class KvBlobWriter : IAsyncDisposable
         return this;
     }
 
-    private async ValueTask FlushAsync(BlobHeaders headers, CancellationToken ct)
+    /// <summary>Appends at most the rest of the current chunk.</summary>
+    private void Append(ReadOnlySpan<byte> bytes)
     {
-        var commit = NewOwnedCommit();
-        if (_inChunk > 0)
+        Length += bytes.Length;
+        if (bytes.Length == BlobStore.ChunkBytes)
         {
-            var key = BlobKeys.Chunk(_id.Span, _chunks);
-            commit.Put(key, _chunk.AsSpan(0, _inChunk), KeyArea.System);
+            AddChunk(bytes);
+            return;
         }
 
+        _buffer.Write(bytes);
+        if (_buffer.Length == BlobStore.ChunkBytes)
+        {
+            AddChunk(_buffer.Written.Span);
+        }
+    }
+
+    private void AddChunk(ReadOnlySpan<byte> chunk)
+    {
+        if (_pending is null)
+        {
+            var batch = chunk.Length == BlobStore.ChunkBytes ? _buffer.RentBatch() : null;
+            _pending = NewOwnedCommit(batch);
+            _room = batch is null ? 1 : BlobBatches.Chunks;
+        }
+
+        _pending.Put(BlobKeys.Chunk(_id.Span, _chunks), chunk, KeyArea.System);
+        _chunks++;
+        _room--;
+        _buffer.Clear();
+    }
+
+    private async ValueTask FlushAsync(BlobHeaders headers, CancellationToken ct)
+    {
+        var commit = _pending ?? NewOwnedCommit();
         if (!headers.IsEmpty)
         {
             commit.Put(BlobKeys.Headers(_id.Span), headers.Encode(), KeyArea.System);
@@ -232,13 +275,13 @@ public sealed class KvBlobWriter : IAsyncDisposable
         await CommitAsync(commit, ct);
         Failpoints.Hit(Failpoint.BlobWritten);
         _hasOwner = true;
-        _chunks += _inChunk > 0 ? 1u : 0u;
-        _inChunk = 0;
+        _pending = null;
+        _buffer.ReturnBatch();
     }
 
-    private Commit NewOwnedCommit()
+    private Commit NewOwnedCommit(byte[]? memory = null)
     {
-        var commit = new Commit();
+        var commit = memory is null ? new Commit() : new Commit(memory);
         if (_hasOwner)
         {
             // Make the commit fail if the blob was deleted in the meantime, because its earlier

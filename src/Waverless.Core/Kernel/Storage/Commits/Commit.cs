@@ -28,6 +28,9 @@ public sealed class Commit
     /// <summary>Creates an empty commit.</summary>
     public Commit() => _buffer = new();
 
+    /// <summary>Creates an empty commit that uses the given memory until it needs more.</summary>
+    internal Commit(byte[] memory) => _buffer = new(memory);
+
     /// <summary>Number of operations.</summary>
     public int OperationCount => _buffer.Mark.Operations;
 
@@ -148,6 +151,9 @@ public sealed class Commit
 
     /// <summary>Whether the writer adds its events again if the app's version changes. Not encoded.</summary>
     internal bool CanRebuild { get; set; }
+
+    /// <summary>Set by the engine while it applies a commit with chunks of blobs. Not encoded.</summary>
+    internal ICommitObjects? Objects { get; set; }
 
     /// <summary>Id by which the store detects that a commit is repeated.</summary>
     public CommandId CommandId => _buffer.CommandId;

@@ -25,10 +25,18 @@ internal struct CommitBuffer
     // 1/64 of the size is for the events of the value.
     private const int SpareBytes = 32;
 
-    private byte[] _bytes = new byte[256];
+    private byte[] _bytes;
     private CommitMark _mark = new() { Length = Commit.HeaderBytes };
 
-    public CommitBuffer() => _bytes[0] = Commit.Version;
+    public CommitBuffer()
+        : this(new byte[256]) { }
+
+    public CommitBuffer(byte[] memory)
+    {
+        _bytes = memory;
+        Encoded.Clear();
+        _bytes[0] = Commit.Version;
+    }
 
     [UnscopedRef]
     public readonly ref readonly CommitMark Mark => ref _mark;

@@ -27,8 +27,14 @@ internal enum ErasureStep : byte
     /// <summary>Removes old commits from the change log.</summary>
     OldChanges = 5,
 
-    /// <summary>Removes the deleted keys of a tenant from the deadlines and the change log.</summary>
+    /// <summary>Removes the deleted keys of a tenant from the deadlines, change log and objects.</summary>
     Tenant = 6,
+
+    /// <summary>Deletes the unused objects of the key's blobs. An empty key selects all blobs.</summary>
+    Objects = 7,
+
+    /// <summary>Deletes the objects that have been unused for as long as the bucket keeps them.</summary>
+    OldObjects = 8,
 }
 
 /// <summary>A request to the owner of a partition, which is routed and fenced as a commit.</summary>

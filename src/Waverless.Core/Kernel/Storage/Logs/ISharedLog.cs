@@ -19,6 +19,13 @@ internal interface ISharedLog
     /// </summary>
     long PositionOf(LogHead head) => 0;
 
+    /// <summary>
+    /// Raises the format of the database, so that releases which cannot read references to a bucket do not
+    /// start.
+    /// </summary>
+    /// <exception cref="StorageException">The database cannot be reached.</exception>
+    Task RequireObjectsAsync() => Task.CompletedTask;
+
     /// <summary>Returns the partitions that have a log and belong to the given shards.</summary>
     /// <exception cref="StorageException">The database cannot be reached.</exception>
     Task<IReadOnlyList<LogHead>> FindAsync(IReadOnlyCollection<int> shards, CancellationToken ct);

@@ -11,6 +11,19 @@ internal sealed class MemoryObjectStore : IObjectStore
     );
     private long _writes;
 
+    /// <summary>Returns an independent copy of the current objects.</summary>
+    public MemoryObjectStore Copy()
+    {
+        using var locked = _lock.EnterScope();
+        var copy = new MemoryObjectStore { _writes = _writes };
+        foreach (var (name, found) in _objects)
+        {
+            copy._objects[name] = found;
+        }
+
+        return copy;
+    }
+
     public ValueTask WriteAsync(string name, ReadOnlyMemory<byte> content, CancellationToken ct)
     {
         using var locked = _lock.EnterScope();
