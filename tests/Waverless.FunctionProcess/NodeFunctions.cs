@@ -13,6 +13,23 @@ internal static class NodeFunctions
         functions
             .Add("echo", call => call.Payload)
             .Add(
+                "words",
+                call =>
+                    Payload.FromJson(
+                        call.Payload.Text.Trim()
+                            .Split()
+                            .Select(word => KeyValuePair.Create(word, 1))
+                    )
+            )
+            .Add(
+                "add",
+                call =>
+                    Payload.FromJson(
+                        call.Payload.ReadJson<Dictionary<string, long[]>>()
+                            .ToDictionary(word => word.Key, word => word.Value.Sum())
+                    )
+            )
+            .Add(
                 "output",
                 call =>
                 {

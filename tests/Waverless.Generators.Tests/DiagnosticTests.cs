@@ -14,6 +14,12 @@ public sealed class DiagnosticTests
             { "WVL005", "[Function] private void F() { }", "public or internal" },
             { "WVL005", "[Function] public void F<T>() { }", "generic" },
             { "WVL005", "[Function] public async void F() => await Task.Yield();", "async Task" },
+            {
+                "WVL005",
+                "[Waverless.Splitting.Split, Waverless.Splitting.Combine(\"G\")] "
+                    + "public (int, long)[] F(string part) => [];",
+                "long G(long a, long b)"
+            },
             { "WVL006", "[Debounce(1, 1)] public void F() { }", "but no trigger" },
             { "WVL006", "[Reads(\"k\")] public void F() { }", "but no trigger" },
             {

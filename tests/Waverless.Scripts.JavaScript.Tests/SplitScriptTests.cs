@@ -34,4 +34,68 @@ public sealed class SplitScriptTests(JavaScriptNode node)
         Assert.Null(run.Error);
         Assert.Equal("STRING\t12\nSTRING\tAB\n", await host.Store(app).GetTextAsync("all_a_0", ct));
     }
+
+    [Fact]
+    public async Task A_script_returns_pairs_combines_them_and_receives_each_key_with_its_values()
+    {
+        var (run, output) = await RunAsync(
+            """
+            export const map = (part) => part.trim().split(/\s/).map((word) => [word, "1"]);
+            export const join = (groups) => Object.entries(groups).map(([key, all]) => [key, all.join("")]);
+            export const reduce = (groups) => groups;
+            """,
+            "join: {}, reduce: {gather: {from: map, grouped: true, combine: join, shares: 1, "
+                + "output: 'all_{}_{}'}}"
+        );
+
+        Assert.Null(run.Error);
+        Assert.Equal("a\t[\"11\",\"1\"]\nb\t[\"1\",\"11\"]\n", output);
+    }
+
+    [Theory]
+    [InlineData("({ a: 1, b: 'x' })", "a\t1\nb\tx\na\t1\nb\tx\n")]
+    [InlineData("['a', 'b']", "a\nb\na\nb\n")]
+    public async Task An_object_or_array_reaches_the_next_function_as_lines(
+        string returned,
+        string lines
+    )
+    {
+        var (_, output) = await RunAsync(
+            $"export const map = () => {returned}; export const reduce = (share) => share;",
+            "reduce: {gather: {from: map, shares: 1, output: 'all_{}_{}'}}"
+        );
+
+        Assert.Equal(lines, output);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
+    public async Task An_array_without_pairs_fails_the_run()
+    {
+        var (run, _) = await RunAsync(
+            "export const map = () => [{ word: 'a', count: 1 }]; export const reduce = () => null;",
+            "reduce: {gather: {from: map}}"
+        );
+
+        Assert.Contains("neither a pair nor a line", run.Error, StringComparison.Ordinal);
+    }
+
+    private async Task<(SplitRun Run, string? Output)> RunAsync(string code, string functions)
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var (host, app) = await node.DeployAsync(
+            Script
+                .JavaScript(code)
+                .WithManifest("fns: {map: {split: {size: 6B}}, " + functions + "}")
+        );
+        var runs = host.Services.GetRequiredService<ISplitRuns>();
+        await runs.StartAsync(
+            $"{app}/map",
+            new MemoryStream("a b a\nb b a\n"u8.ToArray()),
+            "a",
+            ct
+        );
+        var run = await runs.WaitAsync($"{app}/map", "a", ct);
+        return (run, run.Outputs is [var key] ? await host.Store(app).GetTextAsync(key, ct) : null);
+    }
 }

@@ -218,6 +218,7 @@ internal sealed class NodeExecution
         plugins.Add(new EvictableRuns());
         plugins.Add(new TaskWatch(splits));
         plugins.Add(new SplitExpansion(parts.Threads.Slots), new SplitInterceptor(splits), splits);
+        plugins.Add(new Splitting.Pairs.PairInterceptor(parts.Scratch));
         plugins.Add(
             new ManagedBatches(),
             new BlobReads(),

@@ -11,7 +11,7 @@ internal sealed record Argument(string Type, string Value, bool IsAwaited = fals
     /// <summary>Value of <see cref="Source"/> for the payload.</summary>
     public const string Payload = "Payload";
 
-    /// <summary>Value of <see cref="Source"/> for a form, which clients cannot send.</summary>
+    /// <summary>Value of <see cref="Source"/> for a form or other input that clients cannot send.</summary>
     public const string Form = "Form";
 
     /// <summary>

@@ -19,6 +19,9 @@ internal sealed record FunctionMethod(
     /// <summary>Expression that finds the method by reflection.</summary>
     public string Lookup { get; init; } = "null";
 
+    /// <summary>Expression for the builder to which the settings apply. The variable is <c>f</c>.</summary>
+    public string Builder { get; init; } = "f";
+
     /// <summary>Type of the value that the method or its task returns. Null if there is none.</summary>
     public string? ValueType { get; init; }
 

@@ -7,4 +7,8 @@ namespace Waverless.Generators.Models;
 /// if the method returns nothing.
 /// </param>
 /// <param name="HasAwait">Whether the expression contains <c>await</c>.</param>
-internal sealed record ResponseModel(bool IsAwaited, string? Result, bool HasAwait = false);
+internal sealed record ResponseModel(bool IsAwaited, string? Result, bool HasAwait = false)
+{
+    /// <summary>Whether the response is the JSON of the return value.</summary>
+    public bool IsJson { get; init; }
+}

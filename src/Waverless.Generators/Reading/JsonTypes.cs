@@ -124,7 +124,8 @@ internal sealed class JsonTypes
                 || IsValue(array.ElementType)
             : IsScalar(ParameterShape.Underlying(type) ?? type);
 
-    private static bool IsScalar(ITypeSymbol type) =>
+    /// <summary>Returns whether a type is a number, boolean, character, enum, date, time or Guid.</summary>
+    public static bool IsScalar(ITypeSymbol type) =>
         type.TypeKind == TypeKind.Enum
         || type.SpecialType is >= SpecialType.System_Boolean and <= SpecialType.System_Double
         || type.ToDisplayString()

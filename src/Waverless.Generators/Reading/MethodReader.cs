@@ -68,9 +68,10 @@ internal sealed class MethodReader(
         }
 
         placeholders.ReportUnbound(method, findings);
-        var reader = new ParametersReader(method, json, placeholders, findings);
+        var stage = new StageReader(method, json, findings);
+        var reader = new ParametersReader(method, json, placeholders, stage, findings);
         var parameters = reader.Read();
-        var response = new ReturnValueReader(method, json).Read(findings);
+        var response = stage.ReadResponse();
         SettingsReader.CheckPatterns(method, findings);
         if (findings.Skip(before).Any(found => found.Descriptor != Rules.UnboundPlaceholder))
         {
@@ -93,6 +94,7 @@ internal sealed class MethodReader(
             new EquatableArray<string>([.. settings])
         )
         {
+            Builder = stage.Builder,
             Lookup = LookupOf(method),
             ValueType = ReturnValueReader.ValueOf(method) is { } value ? Names.Of(value) : null,
         };

@@ -10,6 +10,7 @@ internal sealed class ParametersReader
 {
     private readonly IMethodSymbol _method;
     private readonly JsonTypes _json;
+    private readonly StageReader _stage;
     private readonly List<Finding> _findings;
     private readonly List<Parameter> _declared;
     private readonly BindingRules _rules;
@@ -23,9 +24,11 @@ internal sealed class ParametersReader
         IMethodSymbol method,
         JsonTypes json,
         PlaceholderNames placeholders,
+        StageReader stage,
         List<Finding> findings
     )
     {
+        _stage = stage;
         (_method, _json, _findings) = (method, json, findings);
         _declared = [.. method.Parameters.Select(Parameter.Of)];
         _all = [.. _declared.SelectMany(one => one.IsGroup ? one.Members : [one])];
@@ -92,7 +95,8 @@ internal sealed class ParametersReader
                 QueryParsers.Implements(value, "ISpanParsable") || IdTypes.Contains(value),
             Text = QueryArgument.FormOf(parameter),
             Payload =
-                PlainPayload.Read(parameter) is not null ? PayloadForm.Plain
+                PlainPayload.Read(parameter) is not null || _stage.Binds(parameter)
+                    ? PayloadForm.Plain
                 : IsJson(type) || IsJson(value) ? PayloadForm.Json
                 : PayloadForm.None,
         };
@@ -181,6 +185,10 @@ internal sealed class ParametersReader
             case ArgumentSource.QueryOrPayload:
                 _requiredServices.Add(RequestArgument.Describe(parameter, "Query"));
                 return QueryArgument.OrPayload(parameter, Payload(parameter, bound.Facts.IsList));
+            case ArgumentSource.Payload when _stage.Binds(parameter):
+                var (argument, description) = _stage.ReadPayload(parameter);
+                _requiredServices.Add(description);
+                return argument;
             case ArgumentSource.Payload:
                 return Payload(parameter, isDescribed: true);
             default:

@@ -38,12 +38,21 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
         var isTask = !SymbolEqualityComparer.Default.Equals(type, returned);
         if (AsyncResult(type) is { } awaited)
         {
-            return new ResponseModel(isTask, $"await {awaited}", true);
+            return new ResponseModel(isTask, $"await {awaited}", true)
+            {
+                IsJson = ArgumentOf(type, Sequence) is not null,
+            };
         }
 
         if (Result(type) is { } result)
         {
             return new ResponseModel(isTask, result);
+        }
+
+        if (json.Contains(type) || (json.Accepts(type) && !IsUnserializable(type)))
+        {
+            var answer = $"{JsonWriter}.AnswerJson(context, answer, {json.Metadata(type)})";
+            return new ResponseModel(isTask, answer) { IsJson = true };
         }
 
         var item = ArgumentOf(type, Sequence);
@@ -116,8 +125,6 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
             "byte[]" or Names.Memory => $"{ResponseExtensions}.AnswerBytes(context, answer)",
             Names.Result => $"{ResponseExtensions}.Answer(context, answer)",
             Names.Response => $"{ResponseExtensions}.Answer(context, answer, {JsonContext})",
-            _ when json.Contains(type) || (json.Accepts(type) && !IsUnserializable(type)) =>
-                $"{JsonWriter}.AnswerJson(context, answer, {json.Metadata(type)})",
             _ => null,
         };
 

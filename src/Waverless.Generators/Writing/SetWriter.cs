@@ -86,7 +86,9 @@ internal static class SetWriter
         JobsWriter.WriteServices(code, set);
         foreach (var function in set.Functions)
         {
-            var builder = function.Job is null ? "f" : $"{Names.JobBinding}.Declare(f)";
+            var builder = function.Job is null
+                ? function.Builder
+                : $"{Names.JobBinding}.Declare(f)";
             var settings = string.Concat(function.Settings);
             settings += set.JsonContext is null
                 ? ""

@@ -136,9 +136,10 @@ internal sealed class LoadedScript(ScriptRuntime runtime, LanguageEngine engine,
                 ct
             );
 
-            // Middleware starts only now, because the preparation moves the deadline.
+            // Middleware starts only now, because the preparation moves the deadline. A combiner runs
+            // after the middleware of its run has ended.
             return await (
-                host is InvocationHost { Middleware: { } middleware }
+                host is InvocationHost { Middleware: { } middleware } own && own.Run.Call == call
                     ? middleware.SurroundAsync(run.RunAsync)
                     : run.RunAsync()
             );

@@ -27,6 +27,11 @@ internal readonly record struct ScriptInput(ReadOnlyMemory<byte> Bytes, bool IsB
     /// <exception cref="InvocationRefusedException">The payload does not match its media type.</exception>
     public static ScriptInput Of(ScriptEnvironment app, Invocation call, EventRecord? record)
     {
+        if (record is not null && call.Function.Gather is { IsGrouped: true })
+        {
+            return new(record.Body);
+        }
+
         if (record is not null && call.Function.IsStage)
         {
             // A part with one line of JSON must not have another type than a part with two.

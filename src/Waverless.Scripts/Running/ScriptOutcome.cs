@@ -119,7 +119,9 @@ internal static class ScriptOutcome
             return result;
         }
 
-        var type = result.ContentType ?? call.Function.ContentType;
+        // A run must be able to distinguish a returned text from returned pairs.
+        var isOfRun = call is { Function.IsStage: true, Event: not null };
+        var type = isOfRun ? null : result.ContentType ?? call.Function.ContentType;
         if (type is null || JsonSyntax.IsJsonType(type) || result.Body.Span[0] != '"')
         {
             return result with { ContentType = type ?? WebJson.MediaType };

@@ -14,8 +14,11 @@ namespace Waverless.Processes.Sdks;
 public abstract class SdkApp(string tool) : IAsyncLifetime
 {
     private const string Manifest = """
+        partition: 1
         fns:
           echo: {rpc: }
+          words: {split: {size: 6B}}
+          add: {gather: {from: words, grouped: true, combine: add, shares: 1, output: "sums_{}_{}"}}
           output: {messages: }
           fail: {rpc: }
           retry_later: {rpc: }

@@ -6,6 +6,7 @@ using Waverless.Kv;
 using Waverless.Outputs;
 using Waverless.Processes.Support;
 using Waverless.Processes.Wire;
+using Waverless.Splitting;
 
 namespace Waverless.Processes.Sdks;
 
@@ -22,6 +23,21 @@ public abstract class SdkContract<TApp>(TApp app) : IClassFixture<TApp>
     {
         var body = string.Concat(Enumerable.Range(0, 1_500_000).Select(n => $"ä{n % 10_000:D4}ß"));
         Assert.Equal(body, await Node.TextAsync("echo", body));
+    }
+
+    [Fact]
+    public async Task Functions_return_pairs_combine_them_and_receive_each_key_with_its_values()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var runs = Node.Services.GetRequiredService<ISplitRuns>();
+        using var input = new MemoryStream("a b a\nä b\n"u8.ToArray());
+
+        await runs.StartAsync("tested/words", input, "a", ct);
+        var run = await runs.WaitAsync("tested/words", "a", ct);
+
+        Assert.Null(run.Error);
+        var store = Node.Services.GetRequiredKeyedService<IKvStore>("tested");
+        Assert.Equal("a\t2\nb\t2\nä\t1\n", await store.GetTextAsync(run.OutputOf("a"), ct));
     }
 
     [Fact]

@@ -1,4 +1,6 @@
+using System.Data;
 using Microsoft.Extensions.DependencyInjection;
+using Sylvan.Data.Csv;
 using Waverless.Apps;
 using Waverless.Functions;
 using Waverless.Kv;
@@ -25,38 +27,54 @@ public sealed class MapReduceGuide
         var run = await runs.WaitAsync("words/map", "book", ct);
         var lines = await store.GetTextAsync(run.OutputOf("whale"), ct);
 
-        Assert.Equal("the\t3", lines);
+        Assert.Equal("the\t3\n\"end\"\t1\n", lines);
     }
 }
 
 [Functions("words")]
 public static class WordFunctions
 {
-    [HttpTrigger(HttpVerb.Post), Split]
-    public static string Map(string part) =>
-        string.Concat(
-            from count in part.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries)
-                .CountBy(word => word)
-            select $"{count.Key}\t{count.Value}\n"
-        );
+    [HttpTrigger(HttpVerb.Post), Split, Combine(nameof(Add))]
+    public static IEnumerable<(string, long)> Map(IEnumerable<string> lines) =>
+        lines
+            .SelectMany(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .Select(word => (word, 1L));
+
+    public static long Add(long a, long b) => a + b;
 
     [Gather("map", Output = "counts_{run}_{share}")]
-    public static string Reduce(string share) =>
-        string.Concat(
-            from line in share.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            let fields = line.Split('\t')
-            group int.Parse(fields[1]) by fields[0] into word
-            select $"{word.Key}\t{word.Sum()}\n"
-        );
+    public static IEnumerable<(string, long)> Reduce(IEnumerable<IGrouping<string, long>> words) =>
+        words.Select(word => (word.Key, word.Sum()));
 }
 
 [Functions("words")]
 public static class TopFunctions
 {
     [Gather("reduce", Shares = 1, Output = "top_{run}_{share}")]
-    public static string Top(string counts) =>
-        counts
-            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .MaxBy(line => int.Parse(line.Split('\t')[1]))
-        ?? "";
+    public static IEnumerable<(string, long)> Top(IEnumerable<IGrouping<string, long>> words) =>
+        words
+            .Select(word => (word.Key, Count: word.Single()))
+            .OrderByDescending(word => word.Count)
+            .Take(2);
+}
+
+[Functions("sales")]
+public static class SalesFunctions
+{
+    [HttpTrigger(HttpVerb.Post), Split, Combine(nameof(Add))]
+    public static IEnumerable<(string, long)> Map(Stream part)
+    {
+        using var rows = CsvDataReader.Create(new StreamReader(part));
+        while (rows.Read())
+        {
+            yield return (rows.GetString("customer"), rows.GetInt64("cents"));
+        }
+    }
+
+    public static long Add(long a, long b) => a + b;
+
+    [Gather("map", Output = "sums_{run}_{share}")]
+    public static IEnumerable<(string, long)> Reduce(
+        IEnumerable<IGrouping<string, long>> customers
+    ) => customers.Select(customer => (customer.Key, customer.Sum()));
 }

@@ -34,6 +34,12 @@ internal sealed record FunctionParameter(
     /// </summary>
     public object? Default => Declaration.HasDefaultValue ? Declaration.DefaultValue : null;
 
+    /// <summary>
+    /// Creates the argument from a payload of <see cref="Type"/>, which is then not the declared type. Null
+    /// for an ordinary parameter.
+    /// </summary>
+    public Func<FunctionContext, ValueTask<object?>>? Read { get; init; }
+
     /// <summary>The type without <see cref="Nullable{T}"/>.</summary>
     public Type ValueType => Nullable.GetUnderlyingType(Type) ?? Type;
 

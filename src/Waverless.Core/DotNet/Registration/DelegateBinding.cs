@@ -31,6 +31,7 @@ internal sealed class DelegateBinding
     /// <summary>The parameters, with the members of each group in place of the group.</summary>
     private readonly FunctionParameter[] _parameters;
     private readonly ResponseBinder _response;
+    private readonly ResponseBinder? _ownWriter;
     private readonly BindingRules _rules;
 
     /// <summary>Checks the signature of a delegate.</summary>
@@ -58,7 +59,10 @@ internal sealed class DelegateBinding
 
         _declared =
         [
-            .. FunctionParameter.Of(function).Select(one => (one, ParameterGroup.Find(one))),
+            .. FunctionParameter
+                .Of(function)
+                .Select(Adapt)
+                .Select(one => (one, ParameterGroup.Find(one))),
         ];
         _parameters = [.. _declared.SelectMany(one => one.Group?.Members ?? [one.Parameter])];
         var manifest = declaration.Manifest;
@@ -82,8 +86,22 @@ internal sealed class DelegateBinding
             );
         }
 
-        _response = ResponseBinding.For(function.Method.ReturnType);
+        var returned = function.Method.ReturnType;
+        _ownWriter = declaration.Signature?.FindWriter(
+            ResponseBinding.ValueOf(returned),
+            function.Method
+        );
+        _response = ResponseBinding.For(returned, _ownWriter);
     }
+
+    /// <inheritdoc cref="FunctionDeclaration.HasOwnWriter"/>
+    public bool HasOwnWriter => _ownWriter is not null;
+
+    /// <inheritdoc cref="FunctionDeclaration.JsonResult"/>
+    public Type? JsonResult =>
+        _declaration.Signature is null || HasOwnWriter
+            ? null
+            : ResponseBinding.JsonTypeOf(_function.Method.ReturnType);
 
     /// <summary>The parameter that takes the entity of a key event. Null if there is none.</summary>
     public TriggerEntity? Entity =>
@@ -143,7 +161,7 @@ internal sealed class DelegateBinding
             _response
         )
         {
-            CreateSteps = ResponseBinding.StepsFor,
+            CreateSteps = returned => ResponseBinding.StepsFor(returned, _ownWriter),
         };
         var described = _parameters
             .OrderBy(one => Bound(one).Source == ArgumentSource.Request ? 0 : 1)
@@ -174,6 +192,13 @@ internal sealed class DelegateBinding
             IgnoresPayload = Array.TrueForAll(_parameters, one => IsOutsideBody(one, Bound(one))),
         };
     }
+
+    private FunctionParameter Adapt(FunctionParameter parameter) =>
+        _declaration.Signature is { } rules
+        && !InjectedArgument.IsMarked(parameter.Declaration)
+        && ParameterSource.Of(parameter.Declaration)?.Kind is null or ParameterSource.Body
+            ? rules.Adapt(parameter, _declaration.Manifest)
+            : parameter;
 
     /// <summary>Sets the place of a key whose parameter has another name in the request.</summary>
     private PartitionByAttribute WithRequestName(PartitionByAttribute key)

@@ -39,6 +39,15 @@ internal sealed record FunctionDeclaration(
     /// <summary>Null if the function declares none of these settings.</summary>
     public WorkflowSettings? WorkflowSettings { get; init; }
 
+    /// <summary>Further rules for the parameters and the return value. Null if there are none.</summary>
+    public ISignatureRules? Signature { get; init; }
+
+    /// <summary>Whether <see cref="Signature"/> writes the return value.</summary>
+    public bool HasOwnWriter { get; init; }
+
+    /// <summary>Type of a result that is JSON. Known only with a <see cref="Signature"/>.</summary>
+    public Type? JsonResult { get; init; }
+
     /// <inheritdoc cref="ManagedFunction.FindMethod"/>
     public Func<MethodInfo?>? FindMethod { get; init; }
 

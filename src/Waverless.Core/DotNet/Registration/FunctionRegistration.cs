@@ -75,6 +75,8 @@ internal sealed class FunctionRegistration
                         declaration with
                         {
                             TriggerEntity = binding.Entity,
+                            HasOwnWriter = binding.HasOwnWriter,
+                            JsonResult = binding.JsonResult,
                             Manifest = declaration.Manifest with
                             {
                                 TakesEntity = binding.Entity is not null,
@@ -114,6 +116,7 @@ internal sealed class FunctionRegistration
             handler,
             (context, value) => context.AnswerJson(value, output),
             SensitiveMembers.Declare(WithCode(handler, configure), handler, input, output)
+                + ReturnsJson<TOut>
         );
     }
 
@@ -164,6 +167,7 @@ internal sealed class FunctionRegistration
             (_, context) => handler(context),
             (context, value) => context.AnswerJson(value, output),
             SensitiveMembers.Declare(WithCode(handler, configure), handler, null, output)
+                + ReturnsJson<TOut>
         );
     }
 
@@ -229,6 +233,9 @@ internal sealed class FunctionRegistration
             builder.Code = code;
             configure?.Invoke(builder);
         };
+
+    private static void ReturnsJson<T>(FunctionBuilder builder) =>
+        builder.Change(declared => declared with { JsonResult = typeof(T) });
 
     private static FunctionRegistration ForInput<TIn, TOut>(
         string address,

@@ -153,6 +153,14 @@ internal static class ManagedApps
             );
         }
 
+        var misfits = declared
+            .Select(one => one.Signature?.FindError(one, functions))
+            .OfType<string>();
+        if (misfits.ToList() is [_, ..] reasons)
+        {
+            throw new AppRejectedException(app, AppRejectionCode.ManifestInvalid, reasons);
+        }
+
         // The app's limits apply to all its functions together, so they must not be lower than the
         // limit of any function.
         var limits = FunctionLimits.Default with

@@ -30,8 +30,10 @@ internal static class ResponseBinding
     ];
 
     /// <summary>Returns a delegate that converts return values of a type to invocation results.</summary>
+    /// <param name="returned">The return type.</param>
+    /// <param name="own">Writes the awaited value in place of the usual writer. Null for none.</param>
     /// <exception cref="SignatureException">The return type is not supported.</exception>
-    public static ResponseBinder For(Type returned)
+    public static ResponseBinder For(Type returned, ResponseBinder? own = null)
     {
         if (returned == typeof(void))
         {
@@ -54,7 +56,7 @@ internal static class ResponseBinding
             : definition == typeof(ValueTask<>) ? nameof(ValueTask)
             : nameof(Value);
         var type = shape == nameof(Value) ? returned : returned.GetGenericArguments()[0];
-        if (FindAsyncWriter(type) is { } write)
+        if ((own ?? FindAsyncWriter(type)) is { } write)
         {
             return Call<ResponseBinder>(nameof(Awaited), type, write);
         }
@@ -64,28 +66,52 @@ internal static class ResponseBinding
     }
 
     /// <summary>Divides the conversion, so that filters can replace the awaited value.</summary>
-    public static ResponseSteps StepsFor(Type returned)
+    /// <inheritdoc cref="For" path="/param"/>
+    public static ResponseSteps StepsFor(Type returned, ResponseBinder? own)
     {
-        var value =
-            ArgumentOf(returned, typeof(Task<>)) ?? ArgumentOf(returned, typeof(ValueTask<>));
-        if (value is not null)
+        if (ValueOf(returned) is var value && value != returned)
         {
-            return Call<ResponseSteps>(nameof(TaskSteps), value);
+            return Call<ResponseSteps>(nameof(TaskSteps), value, For(value, own));
         }
 
-        var whole = For(returned);
+        var whole = For(returned, own);
         return returned == typeof(Task) || returned == typeof(ValueTask)
             ? new(async (context, task) => await whole(context, task), For(typeof(void)))
             : new(static (_, plain) => new(plain), whole);
     }
 
-    private static ResponseSteps TaskSteps<T>() =>
+    /// <summary>Returns the result type of a task, or else the type itself.</summary>
+    public static Type ValueOf(Type returned) =>
+        ArgumentOf(returned, typeof(Task<>))
+        ?? ArgumentOf(returned, typeof(ValueTask<>))
+        ?? returned;
+
+    /// <summary>Returns the type of a value that is always written as JSON. Otherwise null.</summary>
+    public static Type? JsonTypeOf(Type returned)
+    {
+        Type[] others =
+        [
+            typeof(void),
+            typeof(Task),
+            typeof(ValueTask),
+            typeof(string),
+            typeof(byte[]),
+            typeof(ReadOnlyMemory<byte>),
+            typeof(Stream),
+            typeof(InvocationResult),
+            typeof(FunctionResponse),
+        ];
+        var type = ValueOf(returned);
+        return Array.Exists(others, type.IsAssignableTo) || IsHostResult(type) ? null : type;
+    }
+
+    private static ResponseSteps TaskSteps<T>(ResponseBinder write) =>
         new(
             static async (_, task) =>
                 task is ValueTask<T> value
                     ? await value
                     : await ((Task<T>?)task ?? throw Null("a Task")),
-            For(typeof(T))
+            write
         );
 
     private static ResponseBinder Value<T>(ResponseWriter<T> write) =>

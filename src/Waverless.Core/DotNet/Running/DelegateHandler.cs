@@ -13,6 +13,7 @@ internal sealed class DelegateHandler
     private readonly int _payloadIndex;
     private readonly ResponseBinder _response;
     private readonly bool _needsBytes;
+    private readonly Func<FunctionContext, ValueTask<object?>>? _readPayload;
 
     public DelegateHandler(
         Delegate function,
@@ -29,6 +30,8 @@ internal sealed class DelegateHandler
         _needsBytes = payloads.Exists(payload =>
             payload.Type != typeof(Payload) && !PayloadTypes.IsStream(payload.Type)
         );
+        _readPayload = payloads.FirstOrDefault()?.Read;
+
         // Call the delegate's Invoke method, not its target method. The target method may take a
         // closure object as an extra first parameter.
         _invoker = MethodInvoker.Create(function.GetType().GetMethod("Invoke")!);
@@ -39,17 +42,22 @@ internal sealed class DelegateHandler
     private ResponseSteps Steps => field ??= CreateSteps(_function.Method.ReturnType);
 
     public ValueTask<InvocationResult> InvokeAsync(FunctionContext context) =>
-        _needsBytes && context.Payload.Reader is not null
+        _readPayload is not null || (_needsBytes && context.Payload.Reader is not null)
             ? InvokeBufferedAsync(context)
             : InvokeNow(context);
 
     private async ValueTask<InvocationResult> InvokeBufferedAsync(FunctionContext context)
     {
+        if (_readPayload is not null)
+        {
+            return await InvokeNow(context, await _readPayload(context));
+        }
+
         await context.BufferPayloadAsync();
         return await InvokeNow(context);
     }
 
-    private ValueTask<InvocationResult> InvokeNow(FunctionContext context)
+    private ValueTask<InvocationResult> InvokeNow(FunctionContext context, object? payload = null)
     {
         var few = default(FewArguments);
         Span<object?> arguments =
@@ -68,7 +76,7 @@ internal sealed class DelegateHandler
         // payload and the other parameters.
         if (_payloadIndex >= 0)
         {
-            arguments[_payloadIndex] = _binders[_payloadIndex](context);
+            arguments[_payloadIndex] = payload ?? _binders[_payloadIndex](context);
         }
 
         InputValidation.ThrowIfInvalid(context);

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json.Serialization;
 
 namespace Waverless.Splitting;
@@ -99,7 +98,7 @@ public sealed record SplitRun
     /// <exception cref="InvalidOperationException"><see cref="Outputs"/> is empty.</exception>
     public string OutputOf(string lineKey) =>
         Outputs.Count > 0
-            ? Outputs[Shuffle.ShareOf(Encoding.UTF8.GetBytes(lineKey), Outputs.Count)]
+            ? Outputs[Shuffle.ShareOf(Pairs.TextField.BytesOfKey(lineKey), Outputs.Count)]
             : throw new InvalidOperationException(
                 $"The run '{Name}' has no outputs. Its state is {State}."
             );

@@ -13,6 +13,9 @@ namespace Waverless.Invocations;
 /// </summary>
 public sealed class Invocation : IStrand, IInvocationStart
 {
+    private FunctionAddress _address;
+    private FunctionManifest _function = null!;
+    private int _functionIndex;
     private Payload _payload;
     private EventRecord? _event;
     private TriggerKind _trigger;
@@ -23,15 +26,27 @@ public sealed class Invocation : IStrand, IInvocationStart
     public required ulong Id { get; init; }
 
     /// <summary>Address of the function.</summary>
-    public required FunctionAddress Address { get; init; }
+    public required FunctionAddress Address
+    {
+        get => _address;
+        init => _address = value;
+    }
 
     /// <summary>Manifest of the function.</summary>
-    public required FunctionManifest Function { get; init; }
+    public required FunctionManifest Function
+    {
+        get => _function;
+        init => _function = value;
+    }
 
     /// <summary>
     /// Index of the function in its app's manifest. Used to access precomputed tables.
     /// </summary>
-    public required int FunctionIndex { get; init; }
+    public required int FunctionIndex
+    {
+        get => _functionIndex;
+        init => _functionIndex = value;
+    }
 
     /// <summary>
     /// Home partition of the invocation: the partition in which an atomic function commits.
@@ -497,6 +512,17 @@ public sealed class Invocation : IStrand, IInvocationStart
             Payload.From(record.Kind.IsKeyChange() ? record.LocalKey : record.Payload)
         );
         (copy._event, copy._trigger) = (record, record.Kind.ToTrigger());
+        return copy;
+    }
+
+    /// <summary>Returns a copy that runs another function of the app within the same run.</summary>
+    internal Invocation For(DeployedFunction code, FunctionManifest manifest)
+    {
+        var copy = WithInput(_payload);
+        copy._address = code.Address;
+        copy._function = manifest;
+        copy._functionIndex = code.Index;
+        copy.HasMiddleware = false;
         return copy;
     }
 

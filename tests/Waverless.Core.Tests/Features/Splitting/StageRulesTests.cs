@@ -32,6 +32,8 @@ public sealed class StageRulesTests
     )]
     [InlineData("a: {split: {}}, b: {gather: {from: a, shares: 513}}", "512")]
     [InlineData("a: {split: {}}, b: {gather: {from: a, output: 'o_{}'}}", "one for the share")]
+    [InlineData("a: {split: {}}, b: {gather: {from: a, combine: c}}", "its combiner 'c'")]
+    [InlineData("a: {split: {}}, b: {gather: {from: a, combine: b}}", "'grouped: true'")]
     public void An_invalid_chain_is_rejected_with_its_reason(string functions, string reason)
     {
         var rejected = Assert.Throws<ManifestException>(() => Read($"fns: {{{functions}}}"));

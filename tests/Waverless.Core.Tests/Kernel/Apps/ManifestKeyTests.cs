@@ -79,6 +79,8 @@ public sealed class ManifestKeyTests
         ["Function.gather"] = "fns: {f: {«gather: {from: g}»}, g: {split: {}}}",
         ["Gather.from"] = "fns: {f: {gather: {from: g«g»}}, g: {split: {}}, gg: {split: {}}}",
         ["Gather.shares"] = "fns: {f: {gather: {from: g«, shares: 2»}}, g: {split: {}}}",
+        ["Gather.grouped"] = "fns: {f: {gather: {from: g«, grouped: true»}}, g: {split: {}}}",
+        ["Gather.combine"] = "fns: {f: {gather: {from: g«, combine: h»}}, g: {split: {}}, h: {}}",
         ["Gather.output"] = "fns: {f: {gather: {from: g«, output: 'o_{}_{}'»}}, g: {split: {}}}",
         ["Function.partition"] = "fns: {f: {«partition: {header: X}»}}",
         ["Settings.affinity"] = "fns: {f: {«affinity: {tags: [a]}»}}",

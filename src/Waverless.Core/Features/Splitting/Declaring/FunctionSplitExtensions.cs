@@ -78,7 +78,13 @@ public static class FunctionSplitExtensions
         // The parameters of the function are bound to a part as they are to the payload of a message.
         function
             .OnMessage()
-            .Change(declared => declared with { Manifest = change(declared.Manifest) });
+            .Change(declared =>
+                declared with
+                {
+                    Manifest = change(declared.Manifest),
+                    Signature = Pairs.StageSignature.Of(declared),
+                }
+            );
         return function;
     }
 }

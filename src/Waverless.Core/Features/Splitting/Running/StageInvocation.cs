@@ -171,7 +171,11 @@ internal sealed class StageInvocation(InvocationHost host, StageTask task, Cance
 
     private ReadOnlyMemory<byte> BodyOf(in InvocationResult result)
     {
-        if (!host.Run.Function.App.Traits.ReturnsJson || result.Body.IsEmpty)
+        if (
+            !host.Run.Function.App.Traits.ReturnsJson
+            || result.Body.IsEmpty
+            || !Serialization.JsonSyntax.IsJsonType(result.ContentType ?? "")
+        )
         {
             return result.Body;
         }

@@ -9,7 +9,9 @@ internal static class StageRules
     ) =>
         from function in app.Functions
         where function.IsStage
-        let reason = FindConflict(function) ?? FindBrokenChain(app, function)
+        let reason = FindConflict(function)
+            ?? FindBrokenChain(app, function)
+            ?? FindBadCombiner(app, function)
         where reason is not null
         let key = function.Split is null ? "gather" : "split"
         select (function, $"'{function.Name}' has '{key}', but {reason}");
@@ -22,6 +24,19 @@ internal static class StageRules
             yield return stage;
         }
     }
+
+    /// <summary>Returns the function that gathers the output of another. Null if there is none.</summary>
+    public static FunctionManifest? ReceiverOf(
+        IEnumerable<FunctionManifest> functions,
+        string source
+    ) => functions.FirstOrDefault(function => function.Gather?.From == source);
+
+    private static string? FindBadCombiner(AppManifest app, FunctionManifest function) =>
+        function.Gather?.Combiner is { } name
+        && app.Find(name) is not { Split: null, Gather: null or { IsGrouped: true } }
+            ? $"its combiner '{name}' is not a function of this app that takes groups. Name a function with "
+                + "'grouped: true', or one without 'split' and 'gather'"
+            : null;
 
     private static IEnumerable<FunctionManifest> ReceiversOf(
         AppManifest app,

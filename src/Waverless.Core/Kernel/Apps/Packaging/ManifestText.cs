@@ -196,6 +196,11 @@ internal static class ManifestText
             Line(text, $"gather {gather.From} {gather.Shares} {gather.Output}");
         }
 
+        if (function.Gather is { IsGrouped: true } or { Combiner: not null })
+        {
+            Line(text, $"pairs {function.Gather.IsGrouped} {function.Gather.Combiner}");
+        }
+
         if (function.AllKeys is { } set)
         {
             Line(text, $"all keys {set}{(set.IsAcross ? " across" : "")}");

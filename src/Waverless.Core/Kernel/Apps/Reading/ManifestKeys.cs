@@ -138,7 +138,8 @@ internal static class ManifestKeys
     public static ImmutableArray<string> Split { get; } =
     ["size", "delimiter", "record_size", "input_max", "key"];
 
-    public static ImmutableArray<string> Gather { get; } = ["from", "shares", "output"];
+    public static ImmutableArray<string> Gather { get; } =
+    ["from", "shares", "output", "grouped", "combine"];
 
     public static ImmutableArray<string> Tool { get; } = ["name", "description", "task"];
 

@@ -48,6 +48,8 @@ internal static class StageReader
                 context.Scalars.Integer(fields["shares"], 1, FunctionGather.SharesMax)
                 ?? FunctionGather.SharesDefault,
             Output = ReadPattern(context, fields["output"]),
+            IsGrouped = context.Scalars.Word(fields["grouped"], "false", "true") == 1,
+            Combiner = context.Scalars.Text(fields["combine"], "the name of a function"),
         };
         Report(context, entry, gather.FindError());
         return gather;

@@ -82,6 +82,12 @@ internal sealed record FunctionGather(string From)
     /// <summary>Keys for the responses, by run and share. Null if they are not stored.</summary>
     public KeyPattern? Output { get; init; }
 
+    /// <summary>Whether the share arrives as a JSON object with an array of values for each key.</summary>
+    public bool IsGrouped { get; init; }
+
+    /// <summary>The function that combines each response of <see cref="From"/>. Null for none.</summary>
+    public string? Combiner { get; init; }
+
     /// <inheritdoc cref="FunctionSplit.FindError"/>
     public string? FindError() =>
         this switch

@@ -1,7 +1,10 @@
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 import waverless.Answer;
 import waverless.BadPayloadException;
 import waverless.Batch;
@@ -27,6 +30,18 @@ public final class ContractApp {
     /** Serves the functions until the node stops the process. */
     public static void main(String[] arguments) throws IOException {
         Waverless.app().functions(new ContractApp()).start();
+    }
+
+    @Function
+    List<List<Object>> words(String part) {
+        return Stream.of(part.trim().split("\\s")).map(word -> List.<Object>of(word, 1)).toList();
+    }
+
+    @Function
+    Map<String, Long> add(Map<String, List<Long>> words) {
+        Map<String, Long> sums = new TreeMap<>();
+        words.forEach((word, counts) -> sums.put(word, counts.stream().reduce(0L, Long::sum)));
+        return sums;
     }
 
     @Function

@@ -11,6 +11,9 @@ const split = (text) => {
 
 app({
   echo: (call) => call.payload,
+  words: (call) => call.text().match(/\S+/g).map((word) => [word, 1]),
+  add: (call) =>
+    Object.entries(call.json()).map(([word, counts]) => [word, counts.reduce((a, b) => a + b)]),
   output: (call) => {
     try {
       call.appendOutput('\ud83d');

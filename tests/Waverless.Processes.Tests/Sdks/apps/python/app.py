@@ -23,6 +23,16 @@ def output(call: BlockingCall) -> None:
 
 
 @app.function
+async def words(call: Call) -> list[tuple[str, int]]:
+    return [(word, 1) for word in call.text().split()]
+
+
+@app.function
+async def add(call: Call) -> dict[str, int]:
+    return {word: sum(counts) for word, counts in call.json().items()}
+
+
+@app.function
 async def echo(call: Call) -> Payload | None:
     return call.payload
 
