@@ -138,7 +138,13 @@ internal sealed class S3Bucket(IAmazonS3 client, string bucket, string prefix)
             },
             ct
         );
-        var hasMore = response.IsTruncated == true;
+
+        // A service that takes the bucket only from the path would return its list of buckets.
+        var hasMore =
+            response.IsTruncated
+            ?? throw new NotSupportedException(
+                "The answer is no list of objects. Check the client's ServiceURL and ForcePathStyle."
+            );
         if (hasMore && string.IsNullOrEmpty(response.NextContinuationToken))
         {
             throw new NotSupportedException(

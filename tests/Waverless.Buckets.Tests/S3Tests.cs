@@ -75,7 +75,8 @@ public sealed class S3Tests : BucketTests
     {
         var store = OpenListing(
             "<IsTruncated>true</IsTruncated><NextContinuationToken>2</NextContinuationToken>",
-            "<Contents><Key>a</Key><Size>3</Size><ETag>&quot;x&quot;</ETag></Contents>"
+            "<IsTruncated>false</IsTruncated>"
+                + "<Contents><Key>a</Key><Size>3</Size><ETag>&quot;x&quot;</ETag></Contents>"
         );
 
         Assert.Equal([new("a", 3, "x")], await ListAsync(store));
@@ -90,6 +91,14 @@ public sealed class S3Tests : BucketTests
 
         await FailsAsync(() => ListAsync(OpenListing(page, page)), StorageError.Failed, expected);
     }
+
+    [Fact]
+    public Task An_answer_that_is_no_list_is_not_taken_for_an_empty_list() =>
+        FailsAsync(
+            () => ListAsync(OpenListing("<Buckets/>")),
+            StorageError.Failed,
+            "ForcePathStyle"
+        );
 
     [Theory]
     [InlineData(400, "RequestTimeout", StorageError.Unavailable, "Try again")]
