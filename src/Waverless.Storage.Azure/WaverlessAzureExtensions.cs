@@ -1,5 +1,4 @@
 using Azure.Storage.Blobs;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Waverless.Hosting;
 using Waverless.Hosting.Buckets;
 using Waverless.Kv;
@@ -36,12 +35,7 @@ public static class WaverlessAzureExtensions
         this IWaverlessBuilder builder,
         Func<IServiceProvider, BlobContainerClient> container,
         string prefix = ""
-    )
-    {
-        ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.RemoveAll<IObjectStore>().AddSingleton(Prepare(container, prefix));
-        return builder;
-    }
+    ) => builder.UseObjectStore(Prepare(container, prefix));
 
     /// <summary>Lets split runs read an Azure container.</summary>
     /// <remarks>

@@ -1,5 +1,4 @@
 using Amazon.S3;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Waverless.Hosting;
 using Waverless.Hosting.Buckets;
 using Waverless.Kv;
@@ -39,12 +38,7 @@ public static class WaverlessS3Extensions
         Func<IServiceProvider, IAmazonS3> client,
         string bucket,
         string prefix = ""
-    )
-    {
-        ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.RemoveAll<IObjectStore>().AddSingleton(Prepare(client, bucket, prefix));
-        return builder;
-    }
+    ) => builder.UseObjectStore(Prepare(client, bucket, prefix));
 
     /// <summary>Lets split runs read an S3 bucket.</summary>
     /// <remarks>

@@ -57,6 +57,10 @@ internal sealed class FolderObjectStore(string root) : IObjectStore
         {
             return default;
         }
+        catch (UnauthorizedAccessException) when (Directory.Exists(Path.Combine(root, name)))
+        {
+            return default;
+        }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw Failed(name, e);
