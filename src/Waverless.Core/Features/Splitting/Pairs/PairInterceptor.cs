@@ -75,23 +75,14 @@ internal sealed class PairInterceptor(IScratchFiles scratch) : IRunInterceptor
         CancellationToken ct
     )
     {
-        using var ended = new CancellationTokenSource();
-        rest.Run.Attach(new PairScope(scratch, ended.Token));
-        try
-        {
-            var result = await rest.InvokeAsync(ct);
-            return next is not null && rest.Run.Call.Event is not null && IsJson(result)
-                ? throw PairLine.Refuse(
-                    $"'{rest.Run.Call.Address}' returned JSON, which '{next.Name}' would receive as one text "
-                        + "without keys. Return a dictionary, a sequence of (key, value) tuples, or lines."
-                )
-                : result;
-        }
-        finally
-        {
-            ended.Cancel();
-            rest.Run.Detach<PairScope>();
-        }
+        using var scope = new PairScope(rest.Run, scratch);
+        var result = await rest.InvokeAsync(ct);
+        return next is not null && rest.Run.Call.Event is not null && IsJson(result)
+            ? throw PairLine.Refuse(
+                $"'{rest.Run.Call.Address}' returned JSON, which '{next.Name}' would receive as one text "
+                    + "without keys. Return a dictionary, a sequence of (key, value) tuples, or lines."
+            )
+            : result;
     }
 
     private async ValueTask<InvocationResult> InvokeGuestAsync(

@@ -6,11 +6,33 @@ using Waverless.Runtime.Managed;
 namespace Waverless.Splitting.Pairs;
 
 /// <summary>The node's services for one run of a .NET function that splits or gathers.</summary>
-/// <param name="Scratch">Takes the groups that exceed the memory.</param>
-/// <param name="Ended">Cancelled when the function has ended, or was abandoned.</param>
-internal sealed record PairScope(IScratchFiles Scratch, CancellationToken Ended)
+internal sealed class PairScope : IDisposable
 {
+    private readonly CancellationTokenSource _ended = new();
+    private readonly InvocationRun _run;
+
+    public PairScope(InvocationRun run, IScratchFiles scratch)
+    {
+        _run = run;
+        Scratch = scratch;
+        Ended = _ended.Token;
+        run.Attach(this);
+    }
+
+    /// <summary>Takes the groups that exceed the memory.</summary>
+    public IScratchFiles Scratch { get; }
+
+    /// <summary>Cancelled when the function has ended, or was abandoned.</summary>
+    public CancellationToken Ended { get; }
+
     public static PairScope Of(FunctionContext context) =>
         (context.Host as InvocationHost)?.Run.Find<PairScope>()
         ?? throw CallGate.Ended(context.Address);
+
+    public void Dispose()
+    {
+        _run.Detach<PairScope>();
+        _ended.Cancel();
+        _ended.Dispose();
+    }
 }

@@ -80,14 +80,14 @@ public static class StageBinding
     >(FunctionContext context, JsonTypeInfo<TKey>? key, JsonTypeInfo<TValue>? value)
     {
         await using var lines = context.OpenPayload();
-        var (scratch, ended) = PairScope.Of(context);
+        var scope = PairScope.Of(context);
         var share = await GroupedShare.ReadAsync(
             lines,
-            scratch,
+            scope.Scratch,
             GroupedShare.MemoryBytesMax,
             context.NodeToken
         );
-        _ = ended.Register(share.Dispose);
+        _ = scope.Ended.Register(share.Dispose);
         return new TypedGroups<TKey, TValue>(
             share,
             PairFields.OfKey(key),

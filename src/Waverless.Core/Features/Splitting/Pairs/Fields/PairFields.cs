@@ -93,7 +93,7 @@ internal static class PairFields
             where T : struct, INumberBase<T> =>
             Add(new NumberField<T>(NumberStyles.AllowLeadingSign));
 
-        PairField<T> Formatted<T>(string format, Func<string?, T> parse)
+        NamedField<T> Formatted<T>(string format, Func<string?, T> parse)
             where T : IFormattable =>
             new NamedField<T>(text, value => value.ToString(format, Invariant), parse);
 
