@@ -54,6 +54,12 @@ internal sealed class ClusterSim : IFaultTarget
 
     public MemoryNetwork Network { get; }
 
+    /// <summary>Whether a node without a database keeps large blobs in a folder of objects.</summary>
+    public bool HasObjectFolders { get; init; }
+
+    /// <summary>The bucket of all nodes. Null for none.</summary>
+    public SimBucket? Bucket { get; set; }
+
     public NodeSettings Settings { get; set; } = new();
 
     public IScheduler Scheduler { get; set; } = new LocalityScheduler();
@@ -178,6 +184,8 @@ internal sealed class ClusterSim : IFaultTarget
     /// <summary>Copies the current disk of a node.</summary>
     public MemoryDisk CopyDisk(uint id) => _disks[id].Copy();
 
+    public MemoryDisk DiskOf(uint id) => _disks[id];
+
     /// <summary>Replaces the disk of a stopped node.</summary>
     public void SetDisk(uint id, MemoryDisk disk) => _disks[id] = disk;
 
@@ -210,7 +218,7 @@ internal sealed class ClusterSim : IFaultTarget
 
         if (!_disks.TryGetValue(id, out var disk))
         {
-            _disks.Add(id, disk = new MemoryDisk());
+            _disks.Add(id, disk = new MemoryDisk { Objects = HasObjectFolders ? new() : null });
             Layouts[id] = new();
         }
 

@@ -60,6 +60,7 @@ internal sealed class ClusterSimNode
                 Runtimes = _functions is null
                     ? [_runtime]
                     : [_runtime, _functions.Runtime(time, contexts)],
+                Bucket = sim.Bucket,
                 Contexts = contexts,
                 Threads = new SimThreads(Scheduler),
                 History = sim.CreateHistory?.Invoke(),
