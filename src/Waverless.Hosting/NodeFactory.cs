@@ -80,6 +80,7 @@ internal static class NodeFactory
                     ? new ScratchFolder(services.GetRequiredService<NodeFolders>().Scratch)
                     : new MemoryScratchFiles(),
                 Bucket = FindBucket(services, engine),
+                FindBucket = name => services.GetKeyedService<IObjectStore>(name),
                 Entities = services.GetRequiredService<EntityCatalog>(),
                 Runtimes = HostExtensions.RuntimesOf(services, options.GuestThreadsMax),
                 Confinements = new(services.GetServices<ConfinementRule>()),

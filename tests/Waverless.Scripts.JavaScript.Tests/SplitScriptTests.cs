@@ -36,6 +36,25 @@ public sealed class SplitScriptTests(JavaScriptNode node)
     }
 
     [Fact]
+    public async Task A_script_finds_the_source_and_the_parameters_in_its_request()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var script = Script
+            .JavaScript("export const map = (part, { request }) => `${request.query}\\t${part}`;")
+            .WithManifest("fns: {map: {split: {content_type: text/csv}}}");
+        var (host, app) = await node.DeployAsync(script);
+        var runs = host.Services.GetRequiredService<ISplitRuns>();
+        SplitInput[] inputs = [SplitInput.FromStream(new MemoryStream("a\r\n1"u8.ToArray()), "in")];
+        var parameters = new Dictionary<string, string> { ["min"] = "5" };
+
+        await runs.StartAsync($"{app}/map", inputs, "a", parameters, ct);
+        await runs.WaitAsync($"{app}/map", "a", ct);
+
+        using var result = new StreamReader(await runs.OpenResultAsync($"{app}/map", "a", ct));
+        Assert.Equal("run=a&source=in&offset=3&min=5\ta\n1\n", await result.ReadToEndAsync(ct));
+    }
+
+    [Fact]
     public async Task A_script_returns_pairs_combines_them_and_receives_each_key_with_its_values()
     {
         var (run, output) = await RunAsync(

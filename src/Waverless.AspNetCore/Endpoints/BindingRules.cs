@@ -18,7 +18,7 @@ internal static class BindingRules
         {
             throw route.Invalid(
                 $"splits its input, so its parts cannot get '{value.Name}' from the request. Remove the "
-                    + "parameter, and read settings from a key."
+                    + "parameter, or pass it in the query."
             );
         }
 
@@ -63,11 +63,8 @@ internal static class BindingRules
         }
     }
 
-    // A single text parameter is described as part of the query, but also receives the body.
     private static EndpointParameter? FindBesideBody(OwnRoute route) =>
-        route.Declared.Parameters is [{ Part: RequestPart.Query }]
-            ? null
-            : route.Declared.Parameters.LastOrDefault(one => one.Part is not null);
+        route.Declared.Parameters.LastOrDefault(one => one.Part is not (null or RequestPart.Query));
 
     private static bool IsMarkedAsBody(OwnRoute route) =>
         route.Declared.Method?.GetParameters().Any(one => one.IsDefined(typeof(FromBodyAttribute)))

@@ -13,6 +13,7 @@ using Waverless.Functions;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Splitting;
 
 namespace Waverless.AspNetCore.Endpoints;
 
@@ -89,6 +90,9 @@ internal static class EndpointDescription
             ),
             new(RequestPart.Query, "run", typeof(string), IsOptional: true),
             new(RequestPart.Query, "wait", typeof(string), IsOptional: true),
+            .. route.Declared.Parameters.Where(one =>
+                one.Part == RequestPart.Query && !RunParameters.IsReserved(one.Name)
+            ),
             new(null, "body", typeof(Stream), IsOptional: false),
         ];
         endpoint.WithMetadata(_withoutResult, new TagsAttribute(route.Function.App));

@@ -45,7 +45,7 @@ internal sealed class OwnRoute(
     public bool Streams { get; } = ReturnTypes.Streams(declared.Method);
 
     /// <summary>Whether the body must be JSON. This includes a string.</summary>
-    public bool TakesJson => Body is { IsJson: true } || Body?.Type == typeof(string);
+    public bool TakesJson => !Splits && (Body is { IsJson: true } || Body?.Type == typeof(string));
 
     /// <summary>The complete route, beginning with a slash.</summary>
     public string Path { get; } = trigger.PathOf(function);

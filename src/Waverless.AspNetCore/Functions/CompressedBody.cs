@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using Waverless.AspNetCore.Problems;
+using Waverless.Binary;
 
 namespace Waverless.AspNetCore.Functions;
 

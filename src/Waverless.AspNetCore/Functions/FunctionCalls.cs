@@ -358,6 +358,9 @@ internal sealed class FunctionCalls(
                     : context.Request.ContentLength,
             QuickCaller = caller,
             HttpHead = HeadOf(call, payload),
+            Files = function.Manifest.Split is null
+                ? null
+                : UploadedFiles.ReadAsync(context.Request, payload),
             Values = RequestParts.Read(
                 context,
                 function,

@@ -41,7 +41,11 @@ internal sealed class Node : IAsyncDisposable
         _node = new NodeFoundation(parts, _stopping.Token);
         _events = new NodeEvents(_node);
         _writes = new NodeWrites(_node, _events);
-        Splits = new NodeSplitRuns(StoredKeys, parts.Delays, _node.BootId);
+        Splits = new NodeSplitRuns(StoredKeys, parts.Delays, _node.BootId)
+        {
+            Inputs = new(StoredKeys, parts.FindBucket),
+            HasEarlierRelease = () => Member?.HasEarlierRelease == true,
+        };
         Execution = new NodeExecution(
             _node,
             _events,

@@ -219,6 +219,7 @@ internal sealed class NodeExecution
         plugins.Add(new TaskWatch(splits));
         plugins.Add(new SplitExpansion(parts.Threads.Slots), new SplitInterceptor(splits), splits);
         plugins.Add(new Splitting.Pairs.PairInterceptor(parts.Scratch));
+        plugins.Add(splits.Inputs);
         plugins.Add(
             new ManagedBatches(),
             new BlobReads(),

@@ -29,6 +29,9 @@ internal sealed record NodeParts
     /// <summary>Keeps the bytes of large blobs in place of the engine. Null if there is no bucket.</summary>
     public IObjectStore? Bucket { get; init; }
 
+    /// <summary>Returns a named bucket that runs can read. Null if the host has no such bucket.</summary>
+    public Func<string, IObjectStore?> FindBucket { get; init; } = _ => null;
+
     public required IReadOnlyList<IFunctionRuntime> Runtimes { get; init; }
 
     public ConfinementRules Confinements { get; init; } = new([]);

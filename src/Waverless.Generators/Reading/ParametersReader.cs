@@ -36,6 +36,7 @@ internal sealed class ParametersReader
         {
             IsHttp = method.IsBoundAsRequest(),
             TakesRequests = method.TakesRequests(),
+            IsInRun = (method.Find(Names.Split) ?? method.Find(Names.Gather)) is not null,
             RouteNames = RequestArgument.Of(method, findings).RouteNames,
             HasKeyTriggers = placeholders.HasTriggers,
             IsStartedByKeysOnly =

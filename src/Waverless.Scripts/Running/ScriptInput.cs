@@ -35,7 +35,7 @@ internal readonly record struct ScriptInput(ReadOnlyMemory<byte> Bytes, bool IsB
         if (record is not null && call.Function.IsStage)
         {
             // A part with one line of JSON must not have another type than a part with two.
-            var isBinary = call.Function.Split?.RecordSize is not null;
+            var isBinary = call.Function.Split is { IsBinary: true };
             return OfBody(record.Body, isBinary ? "application/octet-stream" : "text/plain");
         }
 

@@ -52,7 +52,7 @@ public static class CatalogFunctions
     {
         List<Product> products = [];
         List<string> rejected = [];
-        using var lines = new StringReader(part.TrimStart('\uFEFF'));
+        using var lines = new StringReader(part);
         while (lines.ReadLine() is { } line)
         {
             if (

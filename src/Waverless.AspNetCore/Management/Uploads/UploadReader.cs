@@ -4,6 +4,7 @@ using Microsoft.Net.Http.Headers;
 using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
+using Waverless.Binary;
 
 namespace Waverless.AspNetCore.Management;
 

@@ -164,7 +164,7 @@ internal static class WebPayload
         }
 
         return name is not null
-            && (IsRequest(context) || context.Query is not null)
+            && (IsRequest(context) || context is { Query: not null, Call.LoadedQuery: null })
             && QueryValueOf(context, name) is { } member
                 ? member
             : IsJson(context) && text.AsSpan().TrimStart() is ['"', ..] ? StringOf(text) ?? text

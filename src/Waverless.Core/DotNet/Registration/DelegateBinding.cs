@@ -72,6 +72,7 @@ internal sealed class DelegateBinding
             IsDelegate = true,
             IsHttp = manifest.TakesRequests || declaration.HasNoTrigger,
             TakesRequests = manifest.TakesRequests,
+            IsInRun = manifest.IsStage,
             RouteNames = routes is [] ? null : [.. routes.SelectMany(NamesOf)],
             HasKeyTriggers = !manifest.Triggers.IsEmpty,
             IsStartedByKeysOnly = manifest.IsStartedByKeysOnly,

@@ -36,6 +36,31 @@ public interface ISplitRuns
         CancellationToken ct = default
     );
 
+    /// <summary>Starts a run for several inputs, or for inputs that are stored.</summary>
+    /// <remarks>
+    /// If an input is a stream, the method returns when all inputs are split, as for one stream. Otherwise,
+    /// it returns when it has listed the sources, and the run survives the loss of any node.
+    /// </remarks>
+    /// <param name="function">Address of the function.</param>
+    /// <param name="inputs">At least one input. Their parts are numbered in this order.</param>
+    /// <param name="name">Name of the run, as for one stream. Null to generate a name.</param>
+    /// <param name="parameters">
+    /// Values that each function of the run receives like query parameters, up to 8 KiB in that encoding.
+    /// The names <c>run</c>, <c>source</c> and <c>offset</c> are reserved. Null for none.
+    /// </param>
+    /// <param name="ct">Stops listing or reading the inputs.</param>
+    /// <exception cref="InvocationRefusedException">
+    /// <c>NotFound</c>: an input has no source. <c>Conflict</c>: a run with this name has not ended.
+    /// <c>Unavailable</c>: a host of release 1.4.0 is running.
+    /// </exception>
+    ValueTask<SplitRun> StartAsync(
+        string function,
+        IReadOnlyList<SplitInput> inputs,
+        string? name = null,
+        IReadOnlyDictionary<string, string>? parameters = null,
+        CancellationToken ct = default
+    );
+
     /// <summary>Returns the latest run with a name, or null. An ended run is kept for 7 days.</summary>
     /// <param name="function">Address of the function.</param>
     /// <param name="name">Name of the run.</param>

@@ -1,6 +1,5 @@
 using System.Collections.Specialized;
 using System.Globalization;
-using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Web;
 using Waverless.Apps;
@@ -21,8 +20,16 @@ internal sealed class NodeSplitRuns(
 {
     private long _lastRun;
 
+    public required InputStores Inputs { get; init; }
+
+    /// <inheritdoc cref="RunStore.HasEarlierRelease"/>
+    public required Func<bool> HasEarlierRelease { get; init; }
+
     public RunStore StoreOf(DeployedApp app, FunctionManifest function, string? tenant) =>
-        new(stores(app.Manifest.Name), app, function, tenant, delays, NextToken);
+        new(stores(app.Manifest.Name), app, function, tenant, delays, NextToken)
+        {
+            HasEarlierRelease = HasEarlierRelease(),
+        };
 
     public async ValueTask<SplitRun> StartAsync(
         string function,
@@ -32,8 +39,37 @@ internal sealed class NodeSplitRuns(
     )
     {
         ArgumentNullException.ThrowIfNull(input);
-        var splitter = new Splitter(await OpenAsync(function, ct), MessageOptions.Default);
-        return (await splitter.SplitUploadAsync(input, name, ct)).ToRun();
+        return await StartAsync(function, [SplitInput.FromStream(input)], name, null, ct);
+    }
+
+    public async ValueTask<SplitRun> StartAsync(
+        string function,
+        IReadOnlyList<SplitInput> inputs,
+        string? name = null,
+        IReadOnlyDictionary<string, string>? parameters = null,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(inputs);
+        ArgumentOutOfRangeException.ThrowIfZero(inputs.Count);
+        var query = parameters is null ? null : RunParameters.Encode(parameters);
+        var store = await OpenAsync(function, ct);
+        var listing = new InputListing(store, Inputs, OpenAsync);
+        foreach (var input in inputs)
+        {
+            await listing.AddAsync(input, ct);
+        }
+
+        var options = MessageOptions.Default;
+        var starting = listing.HasStreams
+            ? new Splitter(store, options).SplitUploadAsync(
+                listing.OpenEachAsync(default),
+                name,
+                query,
+                ct
+            )
+            : new StoredRuns(store, Inputs, options).StartAsync(listing.Stored, name, query, ct);
+        return (await starting).ToRun();
     }
 
     public async ValueTask<SplitRun?> GetAsync(
@@ -151,15 +187,14 @@ internal sealed class NodeSplitRuns(
         }
 
         var function = request.Function.ToString();
-        var name = query["run"];
         var options = new MessageOptions
         {
             FairnessKey = request.FairnessKey,
             Baggage = request.Baggage,
         };
-        var reader = request.Payload.Reader ?? PipeReader.Create(request.Payload.Bytes);
         try
         {
+            var parameters = RunParameters.Encode(query);
             var found = await FindAsync(function, ct);
             var tenant = found.App.Manifest.HasTenants ? CallKey.Of(found, request) : default;
             if (tenant.Rejection is { } denied)
@@ -170,8 +205,9 @@ internal sealed class NodeSplitRuns(
             var store = StoreOf(found.App, found.Manifest, tenant.Key);
             var splitter = new Splitter(store, options);
             var started = await splitter.SplitUploadAsync(
-                reader.AsStream(leaveOpen: true),
-                name,
+                SourcesOf(request, default),
+                query["run"],
+                parameters,
                 ct
             );
             return await UploadResponse.CreateAsync(store, started, request, query["wait"], ct);
@@ -199,6 +235,22 @@ internal sealed class NodeSplitRuns(
             $"{bootId:x}-{Interlocked.Increment(ref _lastRun)}"
         );
 
+    private static async IAsyncEnumerable<InputSource> SourcesOf(
+        InvocationRequest request,
+        [EnumeratorCancellation] CancellationToken ct
+    )
+    {
+        var files = request.Files ?? new[] { UploadedFile.Of(request.Payload) }.ToAsyncEnumerable();
+        await foreach (var file in files.WithCancellation(ct))
+        {
+            yield return new(file.Name ?? SplitInput.NameDefault, file.Content)
+            {
+                ContentType = file.ContentType,
+                ContentEncoding = file.ContentEncoding,
+            };
+        }
+    }
+
     private static InvocationResult? FindUnsupported(
         InvocationRequest request,
         NameValueCollection query
@@ -214,22 +266,16 @@ internal sealed class NodeSplitRuns(
                 $"'{request.Function}' splits its input, so its endpoint filters cannot run. Use an "
                     + "authorization policy, or call ISplitRuns.StartAsync from an endpoint of the host."
             ),
-            { Payload.ContentType: { } type }
-                when type.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase) =>
+            { Files: null } when UploadedFile.IsForm(request.Payload.ContentType) =>
                 InvocationResult.Fail(
                     InvocationStatus.BadPayload,
-                    $"'{request.Function}' splits its input, and takes no form. Send the file as the body."
+                    $"'{request.Function}' takes a form only over HTTP, on a host that has the function. "
+                        + "In code, pass the files to ISplitRuns.StartAsync."
                 ),
             _ when query["wait"] is not (null or UploadResponse.Result) => InvocationResult.Fail(
                 InvocationStatus.BadPayload,
                 $"'{request.Function}' cannot wait for '{query["wait"]}'; expected 'cascade' or 'result'."
             ),
-            _ when query.AllKeys.Any(name => name is not ("run" or "wait")) =>
-                InvocationResult.Fail(
-                    InvocationStatus.BadPayload,
-                    $"'{request.Function}' splits its input, and its parts get no query parameters; expected "
-                        + "only 'run' and 'wait'. Let the function read its settings from a key."
-                ),
             _ => null,
         };
 

@@ -61,8 +61,9 @@ public sealed record IncomingRequest(
 
     /// <summary>Returns the request that started an invocation. Null if there is none.</summary>
     internal static IncomingRequest? Of(Invocation call) =>
-        call.Request is { HttpMethod: { } method } request
-            ? new(
+        call switch
+        {
+            { Request: { HttpMethod: { } method } request } => new(
                 method,
                 request.HttpPath ?? "",
                 request.HttpHead?.Query ?? QueryOf(request),
@@ -70,9 +71,11 @@ public sealed record IncomingRequest(
             )
             {
                 Target = request.HttpHead?.Target,
-            }
-        : call.Event is { } record ? Of(record)
-        : null;
+            },
+            { LoadedQuery: { } query } => new("POST", $"/{call.Address}", query, []),
+            { Event: { } record } => Of(record),
+            _ => null,
+        };
 
     /// <summary>Returns the request that a message contains. Null if there is none.</summary>
     internal static IncomingRequest? Of(EventRecord record) =>

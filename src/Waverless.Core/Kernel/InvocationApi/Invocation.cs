@@ -434,6 +434,13 @@ public sealed class Invocation : IStrand, IInvocationStart
         set => DetailsFor(value is not null)?.LoadedInput = value;
     }
 
+    /// <summary>The query string of a <see cref="LoadedInput"/>. Null if there is none.</summary>
+    internal string? LoadedQuery
+    {
+        get => _details?.LoadedQuery;
+        set => DetailsFor(value is not null)?.LoadedQuery = value;
+    }
+
     /// <summary>Options of a manual replay. Null if the invocation is not a replay.</summary>
     internal Replay? Replay
     {
@@ -569,6 +576,8 @@ public sealed class Invocation : IStrand, IInvocationStart
         public Replay? Replay { get; set; }
 
         public LoadedInput? LoadedInput { get; set; }
+
+        public string? LoadedQuery { get; set; }
 
         public Deadline ResponseDeadline { get; set; }
 

@@ -199,6 +199,13 @@ public sealed class InvocationRequest
         init => _rare = value is null ? _rare : (_rare ?? new()) with { Code = value };
     }
 
+    /// <summary>The files in the payload of an HTTP upload. Null for other calls.</summary>
+    internal IAsyncEnumerable<UploadedFile>? Files
+    {
+        get => _rare?.Files;
+        init => _rare = value is null ? _rare : (_rare ?? new()) with { Files = value };
+    }
+
     /// <summary>Guest on this node that has sent the HTTP request. Null if there is none.</summary>
     internal HttpSender? Sender
     {
@@ -354,6 +361,7 @@ public sealed class InvocationRequest
         WorkContext Context = default,
         bool IsLastAttempt = false,
         string? GivenKey = null,
-        ILocalCode? Code = null
+        ILocalCode? Code = null,
+        IAsyncEnumerable<UploadedFile>? Files = null
     );
 }

@@ -14,6 +14,14 @@ internal sealed class DeferredSplitRuns(NodeSource source) : ISplitRuns
         CancellationToken ct = default
     ) => Runs.StartAsync(function, input, name, ct);
 
+    public ValueTask<SplitRun> StartAsync(
+        string function,
+        IReadOnlyList<SplitInput> inputs,
+        string? name = null,
+        IReadOnlyDictionary<string, string>? parameters = null,
+        CancellationToken ct = default
+    ) => Runs.StartAsync(function, inputs, name, parameters, ct);
+
     public ValueTask<SplitRun?> GetAsync(
         string function,
         string name,

@@ -1,8 +1,11 @@
+using System.Globalization;
 using System.IO.Compression;
 using System.Net;
+using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
 using Waverless.Kv;
@@ -80,7 +83,7 @@ public sealed class UploadTests
 
     [Theory]
     [InlineData("?run=a_b", 1, null, HttpStatusCode.BadRequest)]
-    [InlineData("?min=5", 1, null, HttpStatusCode.BadRequest)]
+    [InlineData("?source=a", 1, null, HttpStatusCode.BadRequest)]
     [InlineData("", InputMax + 1, null, HttpStatusCode.RequestEntityTooLarge)]
     [InlineData("", 1, "once", HttpStatusCode.BadRequest)]
     public async Task An_upload_that_cannot_be_split_starts_no_run(
@@ -112,28 +115,108 @@ public sealed class UploadTests
     }
 
     [Fact]
-    public async Task A_form_is_refused()
+    public async Task The_files_of_a_form_are_joined_with_the_parameters_of_the_query()
+    {
+        await using var node = await WebNode.StartAsync(waverless =>
+            waverless
+                .AddFunction(
+                    "app/map",
+                    (string part, string source) => Tag(part, source),
+                    f => f.Post().SplitsInput(size: 30, contentType: "text/csv")
+                )
+                .AddFunction(
+                    "app/reduce",
+                    (string share, int min) => Join(share, min),
+                    f => f.GathersFrom("map", shares: 1, output: "all_{run}_{share}")
+                )
+        );
+        using var form = new MultipartFormDataContent
+        {
+            {
+                new StringContent("\uFEFFid,name\r\n1,Zoë\r\n2,Bo", Encoding.Unicode),
+                "people",
+                "p"
+            },
+            { Compress("total,id\n5,1\n70,2\n80,1\n90,3\n1,2\n2,2\n60,1\n"), "orders", "o" },
+        };
+
+        using var response = await node.Client.PostAsync(
+            "/app/map?run=a&min=50&part=x&wait=cascade",
+            form,
+            Ct
+        );
+
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync(Ct));
+        var store = node.Services.GetRequiredKeyedService<IKvStore>("app");
+        Assert.Equal("Zoë\t80\nZoë\t60\nBo\t70\n", await store.GetTextAsync("all_a_0", Ct));
+
+        static string Tag(string part, string source)
+        {
+            var rows = part.TrimEnd().Split('\n').Select(line => line.Split(',')).ToList();
+            var id = Array.IndexOf(rows[0], "id");
+            return string.Concat(
+                rows.Skip(1).Select(row => $"{row[id]}\t{source}\t{row[1 - id]}\n")
+            );
+        }
+
+        static string Join(string share, int min)
+        {
+            var rows = share.TrimEnd().Split('\n').Select(line => line.Split('\t')).ToList();
+            return string.Concat(
+                from person in rows.Where(row => row[1] == "people")
+                join order in rows.Where(row => row[1] == "orders") on person[0] equals order[0]
+                where int.Parse(order[2], CultureInfo.InvariantCulture) >= min
+                select $"{person[2]}\t{order[2]}\n"
+            );
+        }
+    }
+
+    [Theory]
+    [InlineData("name=min\r\n\r\n5\r\n--b--\r\n", "is not a named file")]
+    [InlineData("name=a; filename=a\r\n\r\none\n", "The input was cut")]
+    public async Task A_form_with_a_plain_field_or_without_its_end_fails_the_run(
+        string rest,
+        string reason
+    )
     {
         await using var node = await StartAsync();
-        using var form = new MultipartFormDataContent { { new StringContent("a\n"), "file", "a" } };
+        using var form = new StringContent($"--b\r\nContent-Disposition: form-data; {rest}");
+        form.Headers.ContentType = MediaTypeHeaderValue.Parse("multipart/form-data; boundary=b");
 
-        using var response = await node.Client.PostAsync("/app/map", form, Ct);
+        using var response = await node.Client.PostAsync("/app/map?run=a", form, Ct);
 
-        Assert.Contains("takes no form", await response.Content.ReadAsStringAsync(Ct));
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+        Assert.Contains(reason, (await WaitAsync(node, "a")).Error, StringComparison.Ordinal);
     }
 
     [Fact]
-    [ExpectsLog(Faults.Functions)]
-    public async Task Input_that_is_not_UTF8_fails_the_run_of_a_function_that_takes_text()
+    public async Task A_body_that_states_the_declared_encoding_is_decompressed_once()
+    {
+        await using var node = await StartAsync(contentEncoding: "gzip");
+        using var stated = Compress(Lines);
+        using var plain = Compress(Lines);
+        plain.Headers.ContentEncoding.Clear();
+
+        foreach (var body in (HttpContent[])[stated, plain])
+        {
+            using var response = await node.Client.PostAsync("/app/map?wait=cascade", body, Ct);
+
+            var run = (await response.Content.ReadFromJsonAsync<SplitRun>(Ct))!;
+            Assert.Equal((SplitRunState.Succeeded, Lines.Length), (run.State, run.InputBytes));
+        }
+    }
+
+    [Fact]
+    public async Task Input_that_is_not_UTF8_is_refused_and_fails_its_run()
     {
         await using var node = await StartAsync();
         using var latin = new ByteArrayContent(Encoding.Latin1.GetBytes("café\n"));
 
-        using var response = await node.Client.PostAsync("/app/map?wait=cascade", latin, Ct);
+        using var response = await node.Client.PostAsync("/app/map?run=a", latin, Ct);
 
-        Assert.Equal(HttpStatusCode.InternalServerError, response.StatusCode);
-        var run = (await response.Content.ReadFromJsonAsync<SplitRun>(Ct))!;
-        Assert.Contains("not valid UTF-8", run.Error, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+        var run = await WaitAsync(node, "a");
+        Assert.Contains("not valid UTF-8 in line 1 (byte 3)", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -143,7 +226,7 @@ public sealed class UploadTests
             WebNode.StartAsync(waverless =>
                 waverless.AddFunction(
                     "app/map",
-                    (byte[] part, int min = 1) => { },
+                    (byte[] part, [FromHeader] int min = 1) => { },
                     f => f.Post().SplitsInput()
                 )
             )
@@ -152,13 +235,20 @@ public sealed class UploadTests
         Assert.Contains("cannot get 'min'", error.Message, StringComparison.Ordinal);
     }
 
-    private static Task<WebNode> StartAsync() =>
+    private static Task<WebNode> StartAsync(string? contentEncoding = null) =>
         WebNode.StartAsync(waverless =>
             waverless
                 .AddFunction(
                     "app/map",
                     (string part) => part,
-                    f => f.Post().Body(1_000).SplitsInput(size: 1_000, inputMax: InputMax)
+                    f =>
+                        f.Post()
+                            .Body(1_000)
+                            .SplitsInput(
+                                size: 1_000,
+                                inputMax: InputMax,
+                                contentEncoding: contentEncoding
+                            )
                 )
                 .AddFunction(
                     "app/reduce",

@@ -87,6 +87,9 @@ internal sealed class ClusterSim : IFaultTarget
     /// <summary>The names of the nodes' applications, by node id.</summary>
     public Dictionary<uint, string> Programs { get; } = [];
 
+    /// <summary>Returns the named buckets that all nodes have.</summary>
+    public Func<string, Kv.IObjectStore?>? FindBucket { get; set; }
+
     /// <summary>
     /// Returns the .NET functions of a node, which run in the same runtime as in a host. Null if there
     /// are none.

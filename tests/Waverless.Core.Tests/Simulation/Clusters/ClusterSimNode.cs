@@ -62,6 +62,7 @@ internal sealed class ClusterSimNode
                     : [_runtime, _functions.Runtime(time, contexts)],
                 Bucket = sim.Bucket,
                 Contexts = contexts,
+                FindBucket = name => sim.FindBucket?.Invoke(name),
                 Threads = new SimThreads(Scheduler),
                 History = sim.CreateHistory?.Invoke(),
                 WatchThreads = sim.HasProcessors ? _ => Processor : null,

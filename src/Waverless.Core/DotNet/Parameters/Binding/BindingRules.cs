@@ -63,6 +63,9 @@ internal sealed class BindingRules
     /// <summary>Whether the function has an HTTP trigger, or is a tool.</summary>
     public bool TakesRequests { get; init; }
 
+    /// <summary>Whether the function splits or gathers, and gets the parameters of its run by name.</summary>
+    public bool IsInRun { get; init; }
+
     /// <summary>Names of the values in the function's routes. Null if it has no route of its own.</summary>
     public IReadOnlyList<string>? RouteNames { get; init; }
 
@@ -143,7 +146,7 @@ internal sealed class BindingRules
             : part == "Route" && !IsInRoute(facts)
                 ? $"receives the route value '{facts.ValueName}', but no route of the function contains it; "
                     + $"expected a route such as 'orders/{{{facts.ValueName}}}'"
-            : !TakesRequests && !facts.IsOptional
+            : !TakesRequests && !facts.IsOptional && !(IsInRun && part == "Query")
                 ? "receives a value from HTTP requests, but no request starts the function; expected an "
                     + "HTTP trigger or a nullable parameter"
             : null;
@@ -200,6 +203,14 @@ internal sealed class BindingRules
         bool hasForm
     )
     {
+        if (IsInRun && input.Text != TextForm.None && input.From != "Body")
+        {
+            // A part or share is never a query parameter.
+            var body = inputs.Find(one => one.From == "Body" || one.Text == TextForm.None);
+            var isBody = input == (body ?? inputs[0]) && input.Payload != PayloadForm.None;
+            return isBody ? ArgumentSource.Payload : ArgumentSource.Query;
+        }
+
         if (!IsHttp || input.Text == TextForm.None || input.From == "Body")
         {
             return input.Payload != PayloadForm.None ? ArgumentSource.Payload

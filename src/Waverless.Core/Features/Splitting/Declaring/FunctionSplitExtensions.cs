@@ -13,6 +13,9 @@ public static class FunctionSplitExtensions
     /// <param name="recordSize">See <see cref="SplitAttribute.RecordSize"/>.</param>
     /// <param name="inputMax">See <see cref="SplitAttribute.InputMax"/>.</param>
     /// <param name="key">See <see cref="SplitAttribute.Key"/>.</param>
+    /// <param name="contentType">See <see cref="SplitAttribute.ContentType"/>.</param>
+    /// <param name="separator">See <see cref="SplitAttribute.Separator"/>.</param>
+    /// <param name="contentEncoding">See <see cref="SplitAttribute.ContentEncoding"/>.</param>
     /// <exception cref="ArgumentException">A value is not valid.</exception>
     public static FunctionBuilder SplitsInput(
         this FunctionBuilder function,
@@ -20,7 +23,10 @@ public static class FunctionSplitExtensions
         string? delimiter = null,
         int recordSize = 0,
         long inputMax = FunctionSplit.InputMaxDefault,
-        string? key = null
+        string? key = null,
+        string? contentType = null,
+        string? separator = null,
+        string? contentEncoding = null
     )
     {
         var editor = EditorOf(function);
@@ -31,6 +37,9 @@ public static class FunctionSplitExtensions
             RecordSize = recordSize == 0 ? null : recordSize,
             InputMax = inputMax,
             Key = key is null ? null : editor.Parse(key).Pattern,
+            ContentType = contentType,
+            Separator = separator,
+            ContentEncoding = contentEncoding,
         };
         return Declare(function, split.FindError(), manifest => manifest with { Split = split });
     }

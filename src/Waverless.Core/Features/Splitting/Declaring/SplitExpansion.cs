@@ -102,26 +102,24 @@ internal sealed class SplitExpansion(int processors) : IDeploymentRule
             Triggers = [new(KeyTriggerKind.Delete, leases)],
             Sends = [.. watched, new(app.Name, name)],
         };
-        if (first.Split!.Key is { } key)
+        var key = first.Split!.Key;
+        var splitter = new FunctionManifest
         {
-            var splitter = new FunctionManifest
+            Name = SplitKeys.SplitterOf(first.Name),
+            BuiltInFor = first.Name,
+            Messages = true,
+            Commit = CommitMode.Immediate,
+            History = HistoryMode.Metadata,
+            Kvs = key is null ? [] : [new(key, KeyOperations.Get)],
+            Triggers = key is null ? [] : [new(KeyTriggerKind.Set, key)],
+            Limits = FunctionLimits.Default with
             {
-                Name = SplitKeys.SplitterOf(first.Name),
-                BuiltInFor = first.Name,
-                Commit = CommitMode.Immediate,
-                History = HistoryMode.Metadata,
-                Kvs = [new(key, KeyOperations.Get)],
-                Triggers = [new(KeyTriggerKind.Set, key)],
-                Limits = FunctionLimits.Default with
-                {
-                    Timeout = FunctionLimits.TimeoutMax,
-                    Concurrency = ConcurrencyDefault,
-                },
-            };
-            watched.Add(new(app.Name, splitter.Name));
-            yield return splitter;
-        }
-
+                Timeout = FunctionLimits.TimeoutMax,
+                Concurrency = ConcurrencyDefault,
+            },
+        };
+        watched.Add(new(app.Name, splitter.Name));
+        yield return splitter;
         yield return coordinator with
         {
             DeadLettersOf = [.. watched],

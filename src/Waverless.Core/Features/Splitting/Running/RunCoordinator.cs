@@ -120,8 +120,13 @@ internal sealed class RunCoordinator(InvocationHost host, CancellationToken ct)
             return;
         }
 
-        var name = SplitKeys.NameIn(App.Find(Function)!.Split!.Key!, failed.Key!.Value.Span);
-        if (await ReadAsync(name) is { State: SplitRunState.Receiving, Source: not null } run)
+        var name = failed.Key is { } key
+            ? SplitKeys.NameIn(App.Find(Function)!.Split!.Key!, key.Span)
+            : StoredRuns.RunIn(failed.Payload.Span)?.Name;
+        if (
+            name is not null
+            && await ReadAsync(name) is { State: SplitRunState.Receiving, Source: not null } run
+        )
         {
             new RunMessage(RunMessageKind.Failed, run.Id) { Failure = new(failed.Reason) }.AddTo(
                 _batch

@@ -22,6 +22,12 @@ internal sealed record StageTask
     /// <summary>Size of the task's input.</summary>
     public required long Bytes { get; init; }
 
+    /// <summary>Where the part is. Null for a share, and with <see cref="RunFormat.Values"/>.</summary>
+    public PartPlace? Part { get; init; }
+
+    /// <inheritdoc cref="RunRecord.Parameters"/>
+    public string? Parameters { get; init; }
+
     /// <summary>Number of slots that can contain the share. Null for a part.</summary>
     public int? SourceSlots { get; init; }
 

@@ -59,8 +59,11 @@ internal sealed class RunRecord
 
     public RunFormat Format { get; init; }
 
-    /// <summary>Identifies the stored value that is split, and its boundaries. Null for an upload.</summary>
+    /// <summary>Identifies the stored input that is split, and its boundaries. Null for an upload.</summary>
     public string? Source { get; init; }
+
+    /// <summary>The parameters of the run as a query string. Null if it has none.</summary>
+    public string? Parameters { get; set; }
 
     public required RunStep[] Steps { get; init; }
 
@@ -135,6 +138,7 @@ internal sealed class RunRecord
         {
             Run = Id,
             Format = Format,
+            Parameters = Parameters,
             Function = Steps[step].Function,
             Number = number,
             Slot = SlotOf(step, number),
@@ -194,5 +198,6 @@ internal sealed record RunFailure(string Error, string? Function = null, int? Pa
 )]
 [JsonSerializable(typeof(RunRecord))]
 [JsonSerializable(typeof(RunMessage))]
+[JsonSerializable(typeof(StoredSource[]))]
 [JsonSerializable(typeof(SplitRun))]
 internal sealed partial class SplitJson : JsonSerializerContext;

@@ -23,16 +23,20 @@ internal sealed class RunStore(
     /// <summary>Time for which a commit is repeated while its partition is unavailable.</summary>
     public static readonly TimeSpan CommitTimeout = TimeSpan.FromMinutes(1);
 
-    private static readonly Backoff RetryDelays = new(
+    public static readonly Backoff RetryDelays = new(
         TimeSpan.FromMilliseconds(20),
         TimeSpan.FromSeconds(1)
     );
 
     public FunctionManifest Function => function;
 
+    public string App => store.App;
+
     /// <summary>The keys of the app, as the tenant of the runs names them.</summary>
-    public IKvStore Keys { get; } =
-        tenant is null ? store : TenantStore.Over(store, new AmbientTenant(tenant));
+    public IKvStore Keys { get; } = KeysOf(store, tenant);
+
+    /// <summary>Whether a host of an earlier release runs, which would misread a new run.</summary>
+    public bool HasEarlierRelease { get; init; }
 
     public TimeProvider Delays => delays;
 
@@ -40,6 +44,14 @@ internal sealed class RunStore(
     public bool IsForEvent { get; set; }
 
     public int ValueBytesMax => store.Commits.Limits.ValueBytesMax;
+
+    /// <summary>Returns the keys of an app as a tenant names them. A null tenant has all keys.</summary>
+    public static IKvStore KeysOf(AppKvStore store, string? tenant) =>
+        tenant is null ? store : TenantStore.Over(store, new AmbientTenant(tenant));
+
+    /// <summary>Returns the current version of a value that was opened in <see cref="Keys"/>.</summary>
+    public StoredSource Pin(string key, KvBlobReader value) =>
+        new(key, StoredSource.VersionOf(value)) { App = App, Tenant = tenant };
 
     /// <summary>Returns the record of a new run, which is not yet stored.</summary>
     public RunRecord Create(string? name, string? source)
@@ -110,10 +122,15 @@ internal sealed class RunStore(
     }
 
     /// <summary>Reads the first runs from a key on, in all partitions.</summary>
-    public async ValueTask<KvPage> ScanAsync(KvKey? from, CancellationToken ct)
+    public ValueTask<KvPage> ScanAsync(KvKey? from, CancellationToken ct)
     {
         var all = KvRange.Prefix(SplitKeys.Record(function.Name, ""));
-        var range = from is { } next ? all.ContinueAt(next) : all;
+        return ScanAsync(from is { } next ? all.ContinueAt(next) : all, ct);
+    }
+
+    /// <summary>Reads the first page of a range of keys, in all partitions.</summary>
+    public async ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
+    {
         var layout = (await store.GetLayoutsAsync(ct)).Stored;
         try
         {

@@ -10,7 +10,7 @@ namespace Waverless.Splitting;
 /// <summary>Runs the built-in functions, and gives the functions of a chain their parts and shares.</summary>
 internal sealed class SplitInterceptor(NodeSplitRuns runs) : IRunInterceptor
 {
-    private static readonly Throttle UntilRunHasEnded = Throttle.FromMs(1_000, isRequested: true);
+    private static readonly Throttle UntilRunCanStart = Throttle.FromMs(1_000, isRequested: true);
 
     public bool AppliesTo(DeployedFunction function) =>
         function.Manifest is { IsStage: true } or { BuiltInFor: not null };
@@ -31,7 +31,7 @@ internal sealed class SplitInterceptor(NodeSplitRuns runs) : IRunInterceptor
                     $"'{call.Address}' is built in, and cannot be called."
                 ),
                 (var first, { } cause) when call.Address.Function == SplitKeys.SplitterOf(first) =>
-                    await Wait(host, SplitValueAsync(host, first, cause, ct)),
+                    await Wait(host, SplitStoredAsync(host, first, cause, ct)),
                 (_, { } cause) => await Wait(host, new RunCoordinator(host, ct).RunAsync(cause)),
             };
         }
@@ -81,6 +81,7 @@ internal sealed class SplitInterceptor(NodeSplitRuns runs) : IRunInterceptor
             );
         }
 
+        call.LoadedQuery = RunParameters.QueryOf(task);
         var stage = new StageInvocation(host, task, ct);
         if (await Wait(host, stage.LoadAsync()) is not { } input)
         {
@@ -104,7 +105,7 @@ internal sealed class SplitInterceptor(NodeSplitRuns runs) : IRunInterceptor
         return result.IsCompleted ? await Wait(host, stage.StoreAsync(result)) : result;
     }
 
-    private async ValueTask<InvocationResult> SplitValueAsync(
+    private async ValueTask<InvocationResult> SplitStoredAsync(
         InvocationHost host,
         string function,
         EventRecord cause,
@@ -115,14 +116,28 @@ internal sealed class SplitInterceptor(NodeSplitRuns runs) : IRunInterceptor
         var tenant = app.Manifest.HasTenants ? host.Run.Call.Tenant : null;
         var store = runs.StoreOf(app, app.Manifest.Find(function)!, tenant);
         store.IsForEvent = true;
-        var name = SplitKeys.NameIn(store.Function.Split!.Key!, cause.LocalKey.Span);
         var context = host.Run.Call.Inherited;
-        var splitter = new Splitter(store, new() { Baggage = context.Baggage });
+        var stored = new StoredRuns(store, runs.Inputs, new() { Baggage = context.Baggage });
+        if (cause.Kind.IsKeyChange())
+        {
+            using var value = await host.OpenBlobReadAsync(new KvKey(cause.LocalKey), ct);
+            return await stored.SplitValueAsync(value, cause, ct) is { } reason
+                ? UntilRunCanStart.ToResult(reason)
+                : InvocationResult.Completed();
+        }
 
-        using var value = await host.OpenBlobReadAsync(new KvKey(cause.LocalKey), ct);
-        return await splitter.TrySplitValueAsync(value, name, ct)
-            ? InvocationResult.Completed()
-            : UntilRunHasEnded.ToResult($"The earlier run '{name}' has not ended.");
+        if (StoredRuns.RunIn(cause.Payload.Span) is not { } run)
+        {
+            return InvocationResult.Fail(
+                InvocationStatus.BadPayload,
+                $"'{host.Run.Call.Address}' is built in, and takes no messages. Start a run instead."
+            );
+        }
+
+        // The message can start before the commit of its run is durable, and thus visible.
+        await host.ConfirmAsync(ct);
+        await stored.SplitListedAsync(run, ct);
+        return InvocationResult.Completed();
     }
 
     // The code of a synchronous runtime must run on the guest thread on which the invocation began.

@@ -1,37 +1,55 @@
-using System.Globalization;
 using Waverless.Invocations;
 using Waverless.Kv;
 
 namespace Waverless.Splitting;
 
-/// <summary>Starts runs, and stores the parts of their inputs in the partitions of their slots.</summary>
+/// <summary>Starts uploads, and keeps a run informed while its input is being split.</summary>
 /// <param name="store">The runs of the function.</param>
 /// <param name="options">The context that the tasks inherit.</param>
 internal sealed class Splitter(RunStore store, MessageOptions options)
 {
+    public const string UpdateIsRunning =
+        "No run can start while a host of release 1.4.0 is running. Finish the update of all hosts.";
+
     /// <summary>Time after which the run of an upload fails if its node no longer renews the lease.</summary>
     public static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(30);
 
-    private const int CommitsInFlightMax = 4;
-
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
+
+    public static InvocationRefusedException NameInUse(RunRecord run) =>
+        new(
+            InvocationStatus.Conflict,
+            $"The run '{run.Id.Name}' has not ended. Wait for its end, cancel it, or use another name."
+        );
+
+    /// <summary>Returns the record of a new run, which is not yet stored.</summary>
+    /// <exception cref="InvocationRefusedException">An update is running.</exception>
+    public RunRecord Create(string? name, string? source, string? parameters)
+    {
+        if (store.HasEarlierRelease)
+        {
+            throw new InvocationRefusedException(InvocationStatus.Unavailable, UpdateIsRunning);
+        }
+
+        var run = store.Create(name, source);
+        run.Parameters = parameters;
+        return run;
+    }
 
     /// <summary>Splits an input that can be read only once. Any failure fails the run.</summary>
     /// <exception cref="InvocationRefusedException">The run has not started, or has failed.</exception>
     public async ValueTask<RunRecord> SplitUploadAsync(
-        Stream input,
+        IAsyncEnumerable<InputSource> input,
         string? name,
+        string? parameters,
         CancellationToken ct
     )
     {
-        var run = store.Create(name, source: null);
+        var run = Create(name, source: null, parameters);
         var lease = KvKey.FromString(SplitKeys.Lease(run.Id));
         if (!await store.TryAddAsync(run, new KvBatch().Set(lease, [], LeaseDuration), ct))
         {
-            throw new InvocationRefusedException(
-                InvocationStatus.Conflict,
-                $"The run '{run.Id.Name}' has not ended. Wait for its end, cancel it, or use another name."
-            );
+            throw NameInUse(run);
         }
 
         try
@@ -63,49 +81,16 @@ internal sealed class Splitter(RunStore store, MessageOptions options)
         return ended?.Id == run.Id ? ended : run;
     }
 
-    /// <summary>Splits a stored value. After an interruption, another call continues the run.</summary>
-    /// <param name="value">The value. Null if its key has been deleted.</param>
-    /// <param name="name">Name of the run.</param>
-    /// <param name="ct">Interrupts the call.</param>
-    /// <returns>False if the call must be repeated after an earlier run with this name has ended.</returns>
-    public async ValueTask<bool> TrySplitValueAsync(
-        KvBlobReader? value,
-        string name,
+    /// <summary>Splits a stored input. After an exception, another call continues the run.</summary>
+    public async ValueTask SplitStoredAsync(
+        RunRecord run,
+        IAsyncEnumerable<InputSource> input,
         CancellationToken ct
     )
     {
-        var split = store.Function.Split!;
-        var source = string.Create(
-            CultureInfo.InvariantCulture,
-            $"{value?.Number}/{value?.Length}/{split.Size}/{split.RecordSize}/{split.Delimiter}"
-        );
-        var (run, _) = await store.ReadAsync(name, ct);
-        if (run?.Source != source)
-        {
-            if (run is { State: SplitRunState.Receiving, Source: not null })
-            {
-                await FailAsync(
-                    run,
-                    "The value or the settings of 'split' changed while the value was being split.",
-                    ct
-                );
-            }
-
-            run = store.Create(name, source);
-            if (value is null || !await store.TryAddAsync(run, new(), ct))
-            {
-                return value is null;
-            }
-        }
-
-        if (run.State != SplitRunState.Receiving)
-        {
-            return true;
-        }
-
         try
         {
-            var received = await StorePartsAsync(run, value!.AsStream(), ct);
+            var received = await StorePartsAsync(run, input, ct);
             if (received is null)
             {
                 await CleanLateAsync(run, ct);
@@ -115,57 +100,37 @@ internal sealed class Splitter(RunStore store, MessageOptions options)
                 await store.SendAsync(received, OptionsOf(run.Id), ct);
             }
         }
-        catch (InvocationRefusedException refused) when (!IsTemporary(refused.Status))
+        catch (InvocationRefusedException refused) when (!refused.IsTemporary())
         {
             await FailAsync(run, refused.Message, ct);
         }
-
-        return true;
+        catch (IOException failure)
+        {
+            throw InputStores.Interrupted(failure);
+        }
     }
 
-    private static bool IsTemporary(InvocationStatus status) =>
-        status
-            is InvocationStatus.Unavailable
-                or InvocationStatus.Overloaded
-                or InvocationStatus.NodeLost
-                or InvocationStatus.StorageFailed;
+    public ValueTask FailAsync(RunRecord run, string error, CancellationToken ct) =>
+        store.SendAsync(new(RunMessageKind.Failed, run.Id) { Failure = new(error) }, options, ct);
 
     /// <summary>Returns the message that completes the input. Null if the run has ended meanwhile.</summary>
     private async ValueTask<RunMessage?> StorePartsAsync(
         RunRecord run,
-        Stream input,
+        IAsyncEnumerable<InputSource> input,
         CancellationToken ct
     )
     {
         using var receiving = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var watching = WatchAsync(run, receiving);
-        var reader = new PartReader(input, store.Function.Split!);
-        var commits = new Queue<Task>();
-        var parts = 0;
+        var parts = new PartWriter(store, run, OptionsOf(run.Id), receiving.Token);
         try
         {
-            while (await reader.ReadAsync(receiving.Token) is { IsEmpty: false } part)
+            await foreach (var source in input.WithCancellation(receiving.Token))
             {
-                var task = run.TaskOf(0, parts++, part.Length);
-                commits.Enqueue(
-                    store.TryCommitAsync(BatchOf(task, part.Span), receiving.Token).AsTask()
-                );
-                if (commits.Count == CommitsInFlightMax)
-                {
-                    await commits.Dequeue();
-                }
+                await parts.WriteAsync(source);
             }
 
-            while (commits.TryDequeue(out var commit))
-            {
-                await commit;
-            }
-
-            return new(RunMessageKind.Received, run.Id)
-            {
-                Parts = parts,
-                InputBytes = reader.Offset,
-            };
+            return await parts.CompleteAsync();
         }
         catch (OperationCanceledException)
             when (receiving.IsCancellationRequested && !ct.IsCancellationRequested)
@@ -176,7 +141,7 @@ internal sealed class Splitter(RunStore store, MessageOptions options)
         {
             // The run's cleanup must come after the last commit of a part.
             receiving.Cancel();
-            foreach (var pending in commits.Append(watching))
+            foreach (var pending in parts.Pending.Append(watching))
             {
                 await pending.ConfigureAwait(
                     ConfigureAwaitOptions.ContinueOnCapturedContext
@@ -192,18 +157,6 @@ internal sealed class Splitter(RunStore store, MessageOptions options)
         {
             FairnessKey = options.FairnessKey ?? run.Name,
         };
-
-    private KvBatch BatchOf(StageTask task, ReadOnlySpan<byte> part)
-    {
-        var batch = task.AddTo(new(), OptionsOf(task.Run));
-        batch.AddInput(
-            SplitKeys.Input(task.Run, task.Slot, task.Function, task.Number),
-            task.Number,
-            part,
-            store.ValueBytesMax
-        );
-        return batch;
-    }
 
     /// <summary>Cancels the reading of the input when the run ends.</summary>
     private async Task WatchAsync(RunRecord run, CancellationTokenSource receiving)
@@ -223,7 +176,8 @@ internal sealed class Splitter(RunStore store, MessageOptions options)
         {
             if (run.Source is not null)
             {
-                return (await store.ReadAsync(run.Id.Name, ct)).Run?.IsActive == true;
+                var (latest, _) = await store.ReadAsync(run.Id.Name, ct);
+                return latest?.Id == run.Id && latest.IsActive;
             }
 
             var lease = KvKey.FromString(SplitKeys.Lease(run.Id));
@@ -250,9 +204,6 @@ internal sealed class Splitter(RunStore store, MessageOptions options)
 
         await store.TryCommitAsync(batch, ct);
     }
-
-    private ValueTask FailAsync(RunRecord run, string error, CancellationToken ct) =>
-        store.SendAsync(new(RunMessageKind.Failed, run.Id) { Failure = new(error) }, options, ct);
 
     private async ValueTask TryFailAsync(RunRecord run, string error)
     {

@@ -18,7 +18,7 @@ internal sealed class StageInvocation(InvocationHost host, StageTask task, Cance
     private int ValueBytesMax => host.Run.Commits.Limits.ValueBytesMax;
 
     /// <summary>Returns the input. Null if the function must not run.</summary>
-    public async ValueTask<byte[]?> LoadAsync()
+    public async ValueTask<ReadOnlyMemory<byte>?> LoadAsync()
     {
         var marker = await host.GetAsync(_marker, new ArrayBufferWriter<byte>(), ct);
         if (marker is not { Found: true, Length: 0 })
@@ -36,6 +36,18 @@ internal sealed class StageInvocation(InvocationHost host, StageTask task, Cance
             await FailRunAsync(
                 $"The input has {task.Bytes} bytes; expected at most {bodyMax}. {advice} 'limits: body'."
             );
+            return null;
+        }
+
+        if (task.Part is not null)
+        {
+            var part = await PartLoader.LoadAsync(host, task, ct);
+            if (part.Error is null)
+            {
+                return part.Bytes;
+            }
+
+            await FailRunAsync(part.Error);
             return null;
         }
 

@@ -188,6 +188,7 @@ internal static class ManifestText
             Line(
                 text,
                 $"split {split.Size} {split.RecordSize} {split.InputMax} {split.Key} {split.Delimiter}"
+                    + $"{split.FormatText}"
             );
         }
 

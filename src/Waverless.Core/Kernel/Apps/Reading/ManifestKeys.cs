@@ -136,7 +136,16 @@ internal static class ManifestKeys
     public static ImmutableArray<string> Debounce { get; } = ["quiet", "longest"];
 
     public static ImmutableArray<string> Split { get; } =
-    ["size", "delimiter", "record_size", "input_max", "key"];
+    [
+        "size",
+        "delimiter",
+        "record_size",
+        "input_max",
+        "key",
+        "content_type",
+        "separator",
+        "content_encoding",
+    ];
 
     public static ImmutableArray<string> Gather { get; } =
     ["from", "shares", "output", "grouped", "combine"];

@@ -23,6 +23,9 @@ internal static class StageReader
                 scalars.Size(fields["input_max"], 1, long.MaxValue)
                 ?? FunctionSplit.InputMaxDefault,
             Key = ReadPattern(context, fields["key"]),
+            ContentType = scalars.Text(fields["content_type"], "a content type such as text/csv"),
+            Separator = scalars.Text(fields["separator"], "the character between fields"),
+            ContentEncoding = scalars.Text(fields["content_encoding"], "gzip, deflate or br"),
         };
         Report(context, entry, split.FindError());
         return split;

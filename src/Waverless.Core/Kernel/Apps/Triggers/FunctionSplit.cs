@@ -35,6 +35,25 @@ internal sealed record FunctionSplit
     /// <summary>Keys whose values are inputs. Null if inputs come only from calls.</summary>
     public KeyPattern? Key { get; init; }
 
+    /// <summary>The records, their header and the default charset. Null if each input states them.</summary>
+    public string? ContentType { get; init; }
+
+    /// <summary>The character between the fields of CSV. Null for that of the content type.</summary>
+    public string? Separator { get; init; }
+
+    /// <summary>The compression of inputs that state none. Null for none.</summary>
+    public string? ContentEncoding { get; init; }
+
+    /// <summary>Whether the inputs are bytes, and not text.</summary>
+    public bool IsBinary =>
+        RecordSize is not null || InputType.Parse(ContentType)?.Format == InputFormat.Exact;
+
+    /// <summary>The content type, separator and encoding, for comparisons. Empty if none is set.</summary>
+    public string FormatText =>
+        (ContentType ?? ContentEncoding) is null
+            ? ""
+            : $" {ContentType}/{Separator}/{ContentEncoding}";
+
     /// <summary>Returns the number of partitions of an app that declares none.</summary>
     /// <remarks>With several partitions, an ordering key would move a message away from its data.</remarks>
     public static int DefaultPartitionsOf(ImmutableArray<FunctionManifest> functions) =>
@@ -58,7 +77,11 @@ internal sealed record FunctionSplit
                 $"The delimiter is empty or too long; expected 1 to {DelimiterBytesMax} bytes",
             { Key: { } key } when !HasPlainPlaceholders(key, 1) =>
                 $"The key '{key}' cannot name a run; expected a key of this app with one {{}}",
-            _ => null,
+            { Separator: not (null or "," or ";" or "\t" or "|") } =>
+                $"The separator is '{Separator}'; expected a comma, a semicolon, a tab or '|'",
+            { ContentEncoding: { } encoding } when !InputType.IsEncoding(encoding) =>
+                $"The content encoding is '{encoding}'; expected gzip, deflate or br",
+            _ => FindTypeError(),
         };
 
     /// <summary>Returns whether a pattern of the own app has this many placeholders, all <c>{}</c>.</summary>
@@ -66,6 +89,25 @@ internal sealed record FunctionSplit
         pattern.App is null
         && pattern.PlaceholderCount == count
         && !pattern.Text.EndsWith("{*}", StringComparison.Ordinal);
+
+    private string? FindTypeError() =>
+        InputType.Parse(ContentType) switch
+        {
+            _ when InputType.FindError(ContentType) is { } error => $"The content type {error}",
+            null or { Format: null } when ContentType is not null =>
+                $"The content type is '{ContentType}'; expected text/plain, text/csv, "
+                    + $"text/tab-separated-values, application/jsonl or {InputType.Bytes}",
+            { HasUnusedParameter: true } =>
+                $"The content type '{ContentType}' has a parameter that does not apply; expected "
+                    + "'charset' for text, and 'header' for CSV",
+            not { Format: InputFormat.Csv } when Separator is not null =>
+                "Only CSV has a separator; expected the content type 'text/csv'",
+            { Format: InputFormat.Csv or InputFormat.JsonLines } when Delimiter is not null =>
+                $"Records of '{ContentType}' end with their line; expected no delimiter",
+            { Format: not InputFormat.Exact } when RecordSize is not null =>
+                "Records of a fixed size are bytes; expected no content type",
+            _ => null,
+        };
 }
 
 /// <summary>The manifest key <c>gather</c>: the function receives a share of another's output.</summary>

@@ -70,7 +70,7 @@ internal static class RequestInput
     /// </summary>
     public static string? QueryOf(Invocation call)
     {
-        if (call.Request?.HttpHead?.Query is { } query)
+        if ((call.Request?.HttpHead?.Query ?? call.LoadedQuery) is { } query)
         {
             return query;
         }

@@ -42,6 +42,9 @@ public sealed class KvBlobReader : IDisposable
     /// <summary>Revision number of the commit that wrote the value.</summary>
     public ulong Number { get; }
 
+    /// <summary>The id of a blob, or a regular value. Unlike the revision, it survives a move.</summary>
+    internal ReadOnlySpan<byte> Identity => _descriptor is { } blob ? blob.Id.Span : _chunk.Span;
+
     internal bool IsDisposed => _isDisposed;
 
     /// <summary>Id of the blob. Null for a regular value.</summary>

@@ -1,9 +1,9 @@
 using System.IO.Compression;
 
-namespace Waverless.AspNetCore.Functions;
+namespace Waverless.Binary;
 
 /// <summary>
-/// Decompresses a request body. Throws <see cref="IOException"/> if the body is invalid or truncated.
+/// Decompresses a body or file. Throws <see cref="IOException"/> if the body is invalid or truncated.
 /// </summary>
 /// <remarks>
 /// The .NET decompressors do not report truncated input, so this class detects it.

@@ -1,6 +1,5 @@
-using System.Text;
 using Waverless.Apps;
-using Waverless.Invocations;
+using static Waverless.Splitting.Parts;
 
 namespace Waverless.Splitting;
 
@@ -40,7 +39,7 @@ public sealed class PartReaderTests
     [Fact]
     public async Task A_part_exceeds_the_size_only_for_a_longer_record() =>
         Assert.Equal(
-            ["a\nb\n", "c\n", "longest\n", "d"],
+            ["a\nb\n", "c\n", "longest\n", "d\n"],
             await ReadAsync("a\nb\nc\nlongest\nd", new() { Size = 4 })
         );
 
@@ -56,17 +55,15 @@ public sealed class PartReaderTests
     [Fact]
     public Task An_incomplete_last_record_is_refused() =>
         AssertRefusedAsync(
-            "aaab",
-            new() { RecordSize = 3 },
-            "The input has 4 bytes; expected whole records of 3 bytes."
+            ReadAsync("aaab", new() { RecordSize = 3 }),
+            "has 4 bytes; expected whole records of 3 bytes."
         );
 
     [Fact]
     public Task A_record_above_the_largest_part_is_refused() =>
         AssertRefusedAsync(
-            "a\n" + new string('b', FunctionSplit.SizeMax + 1),
-            new(),
-            "The record at byte 2 is longer"
+            ReadAsync("a\n" + new string('b', FunctionSplit.SizeMax + 1), new()),
+            $"has a record of more than {FunctionSplit.SizeMax} bytes in line 2 (byte 2)."
         );
 
     [Fact]
@@ -75,29 +72,6 @@ public sealed class PartReaderTests
         var split = new FunctionSplit { Size = 2, InputMax = 4 };
 
         Assert.Equal(["a\n", "b\n"], await ReadAsync("a\nb\n", split));
-        await AssertRefusedAsync("a\nb\nc", split, "The input is larger than 4 bytes.");
-    }
-
-    private static async Task AssertRefusedAsync(string text, FunctionSplit split, string error)
-    {
-        var refused = await Assert.ThrowsAsync<InvocationRefusedException>(() =>
-            ReadAsync(text, split)
-        );
-        Assert.StartsWith(error, refused.Message, StringComparison.Ordinal);
-    }
-
-    private static async Task<List<string>> ReadAsync(string text, FunctionSplit split)
-    {
-        var reader = new PartReader(WordCount.StreamOf(text), split);
-        var parts = new List<string>();
-        while (
-            await reader.ReadAsync(TestContext.Current.CancellationToken) is { IsEmpty: false } part
-        )
-        {
-            Assert.Equal(parts.Sum(Encoding.UTF8.GetByteCount), reader.Offset);
-            parts.Add(Encoding.UTF8.GetString(part.Span));
-        }
-
-        return parts;
+        await AssertRefusedAsync(ReadAsync("a\nb\nc", split), "takes the run beyond 4 bytes.");
     }
 }

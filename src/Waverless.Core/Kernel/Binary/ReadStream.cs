@@ -1,4 +1,4 @@
-namespace Waverless.AspNetCore;
+namespace Waverless.Binary;
 
 /// <summary>Base of streams that can only be read, and only asynchronously.</summary>
 internal abstract class ReadStream : Stream
