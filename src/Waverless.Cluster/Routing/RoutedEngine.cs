@@ -243,9 +243,20 @@ internal sealed class RoutedEngine(
         CancellationToken ct
     )
     {
-        await gate.EnterAsync(p, ct);
-        return await remote.SnapshotAsync(p, how, ct) as IReadSnapshot
-            ?? await inner.SnapshotAsync(p, how, ct);
+        while (true)
+        {
+            // A new owner that has not loaded the partition would return an empty snapshot.
+            await gate.EnterAsync(p, ct);
+            if (owners.IsServed(p))
+            {
+                return await inner.SnapshotAsync(p, how, ct);
+            }
+
+            if (await remote.SnapshotAsync(p, how, ct) is { } snapshot)
+            {
+                return snapshot;
+            }
+        }
     }
 
     /// <summary>
