@@ -38,7 +38,10 @@ internal static class PartLoader
                 return new(default, "The store no longer has the part. Start the run again.");
             }
 
-            await content.ReadExactlyAsync(records, ct);
+            if (await content.FillAsync(records, ct) < records.Length)
+            {
+                throw new EndOfStreamException();
+            }
         }
         catch (InvocationRefusedException lost)
             when (place.Stored is not null && !lost.IsTemporary())

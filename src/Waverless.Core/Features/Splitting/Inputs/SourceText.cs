@@ -47,7 +47,7 @@ internal sealed class SourceText : IDisposable
         if (Charset is null && _rules.Charset is { } expected)
         {
             var head = new byte[HeadBytes];
-            var count = await _content.ReadAtLeastAsync(head, HeadBytes, false, ct);
+            var count = await _content.FillAsync(head, ct);
             Begin(head.AsMemory(0, count), expected);
         }
 

@@ -166,7 +166,7 @@ internal sealed class StoredRuns(RunStore store, InputStores stores, MessageOpti
         }
 
         var json = new byte[list.Length];
-        await list.AsStream().ReadExactlyAsync(json, ct);
+        await list.AsStream().FillAsync(json, ct);
         return JsonSerializer.Deserialize(json, SplitJson.Default.StoredSourceArray);
     }
 }
