@@ -57,7 +57,7 @@ internal readonly record struct BacklogSize(long PayloadBytes, long ReadBytes)
 
         return new(payloads, read);
 
-        void Add(int payload, int record)
+        void Add(long payload, int record)
         {
             ct.ThrowIfCancellationRequested();
             (payloads, read) = (payloads + payload, read + record);
@@ -68,7 +68,9 @@ internal readonly record struct BacklogSize(long PayloadBytes, long ReadBytes)
                 .EventsAsync(partition.Number, LayoutStore.PageMax, query)
                 .SelectMany(page => page);
 
-        static int PayloadOf(StoredEvent item) =>
-            EventRecord.Decode(item.Record.Span)?.Payload.Length ?? 0;
+        static long PayloadOf(StoredEvent item) =>
+            EventRecord.Decode(item.Record.Span) is { } record
+                ? record.Payload.Length + record.ObjectBytes
+                : 0;
     }
 }

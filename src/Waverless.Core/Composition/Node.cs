@@ -104,7 +104,7 @@ internal sealed class Node : IAsyncDisposable
         };
         var drains = new CascadeDrains(_node, _events.Queues, Remover);
         Deployer.Drains = _node.Connection is null ? drains : null;
-        Member = _node.Connection?.Join(
+        Member = _writes.Member = _node.Connection?.Join(
             new NodeServices(_node, _events, _writes, Execution, _timers)
             {
                 Deployer = Deployer,

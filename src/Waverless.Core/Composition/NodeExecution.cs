@@ -50,7 +50,15 @@ internal sealed class NodeExecution
         metrics.Observe(writes.Locks, Contention.CommitRights, Contention.Hot);
         Hosts = CreateHosts(node, events, writes, splits);
         var limiter = new CallLimiter(node.Limiter, deadlocks, node.Catalog, time);
-        Runner = new FunctionRunner(Hosts, Listeners, Contention, limiter, threads, time);
+        Runner = new FunctionRunner(
+            Hosts,
+            Listeners,
+            Contention,
+            limiter,
+            threads,
+            time,
+            () => new(writes.Payloads, Budget)
+        );
 
         var attempts = new AttemptFactory(Ids, time);
         var once = new IdempotentCalls(writes.Commits, writes.FormerRecords, time);

@@ -70,6 +70,7 @@ internal sealed class NodeServices(
     {
         writes.Collector.OnPartitionArrived(partition);
         writes.ObjectExpiry?.Check(partition);
+        writes.PayloadSweeper?.OnArrived(partition);
         timers.Setup.OnArrived(partition);
         AppChanged(partition.App);
     }

@@ -90,6 +90,18 @@ internal sealed class NodeWrites
         {
             Batches = hasBatches ? new(settings.Memory.BlobBytes) : null,
         };
+        Payloads = new(parts.Engine, Blobs, parts.Scratch);
+        node.Catalog.Plugins.Add(
+            Payloads,
+            new PayloadLimits(settings.Kv, () => FindPayloadObstacle(isBuiltIn))
+        );
+        if (isBuiltIn)
+        {
+            PayloadSweeper = new(parts.Engine, system, Collector, node.Tasks, node.IsLocal);
+            Collector.PayloadFound = PayloadSweeper.OnFound;
+            node.Catalog.Plugins.Add(PayloadSweeper);
+        }
+
         Locks = new LockLeases(
             Commits,
             parts.Time,
@@ -119,6 +131,9 @@ internal sealed class NodeWrites
                 : null;
     }
 
+    /// <summary>Null on a single node. Set when the node has joined its cluster.</summary>
+    public IClusterMember? Member { get; set; }
+
     public BlobCollector Collector { get; }
 
     public CommitPipeline Commits { get; }
@@ -138,6 +153,11 @@ internal sealed class NodeWrites
     /// <summary>Null with a custom engine.</summary>
     public ObjectExpiry? ObjectExpiry { get; }
 
+    public PayloadStore Payloads { get; }
+
+    /// <summary>Null with a custom storage engine.</summary>
+    public PayloadSweeper? PayloadSweeper { get; }
+
     public LockLeases Locks { get; }
 
     public NodeTenants Tenants { get; }
@@ -146,6 +166,18 @@ internal sealed class NodeWrites
 
     /// <summary>Null if the age of the change log has no limit.</summary>
     public ChangeLogExpiry? Expiry { get; }
+
+    private string? FindPayloadObstacle(bool isBuiltIn)
+    {
+        if (!isBuiltIn)
+        {
+            return "the host has a custom storage engine";
+        }
+
+        return Member?.HasEarlierRelease == true
+            ? "a host of the cluster still has release 1.4.0"
+            : null;
+    }
 
     private async ValueTask<bool> IsLayoutStableAsync(NodeFoundation node, string app)
     {

@@ -18,4 +18,8 @@ internal sealed record JobModel(
 /// <param name="Name">Name of the parameter.</param>
 /// <param name="Declaration">Declaration of the parameter, as C# code.</param>
 /// <param name="Json">Expression for the JSON metadata of the parameter's type.</param>
-internal sealed record JobParameter(string Name, string Declaration, string Json);
+internal sealed record JobParameter(string Name, string Declaration, string Json)
+{
+    /// <summary>Whether the argument is a stream, which is stored beside the JSON of the others.</summary>
+    public bool IsStream { get; init; }
+}

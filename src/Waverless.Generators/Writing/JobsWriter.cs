@@ -52,16 +52,23 @@ internal static class JobsWriter
     {
         var access = job.IsPublic ? "public" : "internal";
         var parameters = string.Join(", ", job.Parameters.Select(one => one.Declaration));
-        var arguments = job.Parameters.Select(one =>
-            $", {Names.JobBinding}.Write({Names.Literal(one.Name)}, @{one.Name}!, {one.Json})"
-        );
+        var arguments = job
+            .Parameters.Where(one => !one.IsStream)
+            .Select(one =>
+                $", {Names.JobBinding}.Write({Names.Literal(one.Name)}, @{one.Name}!, {one.Json})"
+            );
+        var call = $"{Names.JobBinding}.Call(\"{function.Address}\"{string.Concat(arguments)})";
+        if (job.Parameters.FirstOrDefault(one => one.IsStream) is { } stream)
+        {
+            var name = Names.Literal(stream.Name);
+            call = $"{Names.JobBinding}.WithStream({call}, {name}, @{stream.Name})";
+        }
+
         code.Line(
                 $"/// <summary>Returns a call of <c>{function.Address}</c>, which you can enqueue.</summary>"
             )
             .MarkGenerated()
             .Line($"{access} static {Names.JobCall} @{function.Method}({parameters}) =>")
-            .Line(
-                $"    {Names.JobBinding}.Call(\"{function.Address}\"{string.Concat(arguments)});"
-            );
+            .Line($"    {call};");
     }
 }

@@ -33,7 +33,8 @@ internal static class MethodWriter
         if (function.Job is { } job)
         {
             var stored = string.Concat(
-                job.Parameters.Select(one => $", {Names.Literal(one.Name)}")
+                job.Parameters.Where(one => !one.IsStream)
+                    .Select(one => $", {Names.Literal(one.Name)}")
             );
             code.Line($"var stored = await {Names.JobArguments}.ReadAsync(context{stored});");
         }

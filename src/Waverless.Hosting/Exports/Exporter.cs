@@ -179,6 +179,7 @@ internal sealed class Exporter : IDisposable
                         IsKeyCurrent = await snapshot.IsKeyCurrentAsync(stored),
                     }
                 );
+                await WritePayloadAsync(snapshot, stored);
             }
 
             if (
@@ -287,14 +288,41 @@ internal sealed class Exporter : IDisposable
 
     private async Task WriteBlobAsync(ScopeSnapshot snapshot, KvKey key, BlobDescriptor blob)
     {
-        var (headers, missing) = (
-            await BlobHeaders.ReadAsync(snapshot.Reader, blob, _store.Token),
-            blob.Length
-        );
+        var headers = await BlobHeaders.ReadAsync(snapshot.Reader, blob, _store.Token);
         _json.WriteNumber("length", blob.Length);
         WriteText("contentType", headers.ContentType);
         WriteText("fileName", headers.FileName);
         await EndAsync();
+        await WriteChunksAsync(snapshot, key, blob, isWork: false);
+    }
+
+    /// <summary>Writes the chunks that follow an event with a large payload.</summary>
+    private async ValueTask WritePayloadAsync(ScopeSnapshot snapshot, PendingEvent stored)
+    {
+        if (stored.Record.Stored is not { } reference)
+        {
+            return;
+        }
+
+        var value = new ArrayBufferWriter<byte>();
+        await snapshot.Reader.GetAsync(reference.Key, KeyArea.System, value, _store.Token);
+        var blob =
+            BlobDescriptor.Decode(value.WrittenSpan)
+            ?? throw new StorageException(
+                StorageError.Corrupted,
+                $"{PayloadStore.Missing(reference)} Drop the event {stored.Id}."
+            );
+        await WriteChunksAsync(snapshot, reference.Key, blob, isWork: true);
+    }
+
+    private async Task WriteChunksAsync(
+        ScopeSnapshot snapshot,
+        KvKey key,
+        BlobDescriptor blob,
+        bool isWork
+    )
+    {
+        var missing = blob.Length;
         await foreach (
             var chunk in snapshot.ScanAsync(
                 BlobKeys.Chunks(blob.Id.Span) with
@@ -308,7 +336,8 @@ internal sealed class Exporter : IDisposable
         )
         {
             missing -= chunk.Value.Length;
-            Begin("chunk", null);
+            Begin(isWork ? "work" : "chunk", null);
+            WriteText("kind", isWork ? "chunk" : null);
             _json.WriteBase64String("base64", chunk.Value.Span);
             await EndAsync();
         }

@@ -102,7 +102,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
                 {
                     "key" or "blob" => CheckKeyAsync(line),
                     "index" => CheckIndexAsync(line),
-                    "work" => options.DataOnly ? default : CheckWorkAsync(line),
+                    "work" => CheckWorkWithPayloadAsync(line),
                     _ => throw line.Error(
                         "The line is out of place. A file has one header, and chunks follow their blob."
                     ),
@@ -345,7 +345,38 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
             : length;
     }
 
-    private async ValueTask CheckWorkAsync(ImportLine line)
+    private ValueTask CheckWorkWithPayloadAsync(ImportLine line)
+    {
+        var payloadBytes = file.ReadChunks(ImportLine.PayloadType).Sum(chunk => (long)chunk.Length);
+        return options.DataOnly ? default : CheckWorkAsync(line, payloadBytes);
+    }
+
+    private void CheckPayload(ImportLine line, EventRecord? record, long bytes)
+    {
+        if (bytes != (record?.ObjectBytes ?? 0))
+        {
+            throw line.Error(
+                $"The chunks after the work have {bytes} bytes; expected {record?.ObjectBytes ?? 0}."
+            );
+        }
+
+        if (
+            record?.Stored is not null
+            && PayloadLimits.Of(store.Node.Catalog.Current).Obstacle is { } obstacle
+        )
+        {
+            throw line.Error(
+                $"The large payload cannot be stored, because {obstacle}. {UseDataOnly}"
+            );
+        }
+
+        if (bytes > store.Node.Commits.Limits.BlobBytesMax)
+        {
+            throw line.Error($"The payload has {bytes} bytes. Raise the store's limit for blobs.");
+        }
+    }
+
+    private async ValueTask CheckWorkAsync(ImportLine line, long payloadBytes)
     {
         if (line.Text("missing") is { } reason)
         {
@@ -362,6 +393,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
                 throw Foreign(line.Number);
             }
 
+            CheckPayload(line, item.Event, payloadBytes);
             await _quotas.AddAsync(line, item);
             Ids.Add(line, item);
             Pauses.Add(item);

@@ -66,10 +66,10 @@ internal sealed class ImportFile(long lineBytesMax) : IDisposable
     }
 
     /// <summary>Returns the content of a blob, whose line was read last.</summary>
-    public IEnumerable<byte[]> ReadChunks()
+    public IEnumerable<byte[]> ReadChunks(string type = "chunk")
     {
         ImportLine line;
-        while ((line = Read()).Type == "chunk")
+        while ((line = Read()).Type == type)
         {
             yield return line.Value;
         }

@@ -13,6 +13,9 @@ internal sealed class ImportLine
 
     private const int MembersMax = 32;
 
+    /// <summary>The <see cref="Type"/> of a line with the next part of an event's payload.</summary>
+    public const string PayloadType = "payload";
+
     private static readonly Dictionary<string, string[]> Members = new()
     {
         ["waverless"] = ["version", "app", "tenant", "created", "stores"],
@@ -74,6 +77,9 @@ internal sealed class ImportLine
                 $"The member '{unknown}' is unknown; expected {string.Join(", ", ["type", .. known])}."
             );
         }
+
+        // The bytes of a large payload are lines of work, so that a filter removes them with their event.
+        Type = Type == "work" && Text("kind") == "chunk" ? PayloadType : Type;
     }
 
     public long Number { get; }

@@ -20,6 +20,9 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
     private readonly ImportBuffer _buffer = new(store);
     private readonly HashSet<(PartitionId, KvKey)> _states = [];
 
+    // The blobs of large payloads whose events are still in the buffer.
+    private readonly List<KvBlobWriter> _payloads = [];
+
     public static async Task<DataProgress> RunAsync(
         ScopeStore store,
         Stream source,
@@ -124,7 +127,14 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
         }
 
         await _buffer.FlushAsync();
-        await WriteOrderedAsync();
+        try
+        {
+            await WriteOrderedAsync();
+        }
+        finally
+        {
+            await ReleasePayloadsAsync();
+        }
 
         // The store processes a passed deadline at once, so the exported events must precede it.
         foreach (var (offset, number) in check.Expired.Read())
@@ -163,6 +173,12 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
                     await check.PlaceAsync(line),
                     isContinued: kinds == (true, true)
                 );
+            }
+
+            if (_payloads.Count > 0)
+            {
+                await _buffer.FlushAsync();
+                await ReleasePayloadsAsync();
             }
         }
 
@@ -260,6 +276,11 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
         }
 
         record = await check.Ids.AdoptAsync(line, item);
+        if (record.Stored is { } reference)
+        {
+            PayloadStore.Attach(commit, reference, await WritePayloadAsync(partition, reference));
+        }
+
         AddEvent(commit, item.Target, record);
         if (item.Records.Count > 0)
         {
@@ -279,6 +300,28 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
                 );
             }
         }
+    }
+
+    private async Task<KvBlob> WritePayloadAsync(PartitionId partition, PayloadRef reference)
+    {
+        var writer = store.Node.Writes.Payloads.OpenWrite(partition, reference, isAccepted: true);
+        _payloads.Add(writer);
+        foreach (var chunk in file.ReadChunks(ImportLine.PayloadType))
+        {
+            await writer.WriteAsync(chunk, store.Token);
+        }
+
+        return await writer.CompleteAsync(store.Token);
+    }
+
+    private async Task ReleasePayloadsAsync()
+    {
+        foreach (var writer in _payloads)
+        {
+            await writer.DisposeAsync();
+        }
+
+        _payloads.Clear();
     }
 
     private void AddEvent(Commit commit, OutboxTarget target, EventRecord record)

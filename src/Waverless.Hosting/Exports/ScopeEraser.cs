@@ -183,6 +183,11 @@ internal sealed partial class ScopeEraser(ScopeStore store)
 
         await FlushAsync(partition);
         await store.Node.Writes.Collector.DeleteMarkedAsync(partition);
+        if (store.Node.Writes.PayloadSweeper is { } payloads)
+        {
+            await payloads.EraseAsync(partition, store.Scope.Tenant);
+        }
+
         return isFound;
     }
 

@@ -48,7 +48,12 @@ internal static class OutboxCodec
         {
             Kind = EventKind.Message,
             Key = message.Job?.Encode() ?? message.Request,
-            Payload = message.Payload,
+
+            // The row has the bytes of a stream after the payload, and the reference only for their length.
+            Payload = options.Content is { } stream
+                ? stream.After(message.Payload.Span)
+                : message.Payload,
+            Stored = options.Content?.ReferenceIn(sender),
             Flags = message.Flags,
 
             // The row has no other use for this field. 1.4.0 ignores it, and waits for the delay.
@@ -95,12 +100,16 @@ internal static class OutboxCodec
             }
 
             var job = JobTag.Of(record);
+            var streamBytes = int.CreateSaturating(record.ObjectBytes);
             var message = new Message(
                 target,
-                record.Payload,
+                record.Payload[..^streamBytes],
                 options with
                 {
                     DueMs = record.CreatedMs,
+                    Content = record.Stored is { } stored
+                        ? new(record.Payload[^streamBytes..]) { IsAttachment = stored.IsAttachment }
+                        : null,
                 }
             )
             {

@@ -72,9 +72,16 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
             return true;
         }
 
+        // An outbox delivers a large payload before its event. The blob of a payload never moves.
+        var isPayload = fence.Phase == FencePhase.Frozen && PayloadKeys.HasWrite(commit);
         var reader = commit.Read();
         while (reader.TryRead(out var o))
         {
+            if (isPayload && PayloadKeys.IsPart(o))
+            {
+                continue;
+            }
+
             if (commit.IsRelocation ? IsLateCopy(fence, o) : !Allows(fence, o))
             {
                 return false;
@@ -118,6 +125,9 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
         && o is { Tag: CommitTag.Put, Area: KeyArea.System }
         && o.Key.StartsWith(RelocationMarks.Prefix);
 
+    private static bool PrecedesMessage(ReadOnlySpan<byte> key) =>
+        key.StartsWith(JobRecords.Prefix) || ObjectKeys.Contains(key);
+
     private bool Allows(PartitionFence fence, in CommitOperation o)
     {
         var isMovable =
@@ -128,9 +138,10 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
         {
             FencePhase.Closed => false,
 
-            // Outboxes still deliver, and write the status of a job before its message.
+            // Outboxes still deliver. Before a message, they write the status of its job, and the records
+            // of its payload's objects.
             FencePhase.Frozen => o.Tag != CommitTag.Event
-                && (!o.Tag.HasArea() || (!isMovable && o.Key.StartsWith(JobRecords.Prefix))),
+                && (!o.Tag.HasArea() || (!isMovable && PrecedesMessage(o.Key))),
             _ => !isMovable
                 || !old.TryGet(
                     KeyArea.System,

@@ -69,7 +69,7 @@ public sealed class AsyncCallTests : IDisposable
     public async Task An_async_call_with_an_oversized_body_or_conflicting_options_is_rejected()
     {
         await using var node = await _bank.StartAsync();
-        var large = new string('x', (1024 * 1024) + 1);
+        var large = new string('x', (16 << 20) + 1);
         using var tooLarge = await Bank.PostAsync(
             node,
             "/bank/deposit",
@@ -90,7 +90,7 @@ public sealed class AsyncCallTests : IDisposable
             "respond-async"
         );
 
-        await tooLarge.AssertProblemAsync(413, "payload_too_large", "1048576");
+        await tooLarge.AssertProblemAsync(413, "payload_too_large", "16777216");
         await both.AssertProblemAsync(400, "bad_request", "wait=cascade");
         await immediate.AssertProblemAsync(400, "idempotency_key_refused", "commit: atomic");
         Assert.Equal(0, _bank.Runs);

@@ -42,6 +42,35 @@ public static class FunctionContextMessageExtensions
         return CommitAsync(context, batch);
     }
 
+    /// <summary>Enqueues a message whose payload is the content of a stream.</summary>
+    /// <remarks>
+    /// The call reads the stream to its end, and leaves it open. Content above 1 MiB is stored as an object,
+    /// up to the function's limit for bodies. A function with a <see cref="Stream"/> parameter reads it piece
+    /// by piece.
+    /// </remarks>
+    /// <param name="context">Context of the invocation.</param>
+    /// <param name="function">Address as <c>app/function</c>, or a function of the same app.</param>
+    /// <param name="content">Payload of the message.</param>
+    /// <param name="options">Delay, priority and keys of the message. Null for the defaults.</param>
+    /// <exception cref="InvocationRefusedException">The message was rejected.</exception>
+    public static async ValueTask EnqueueStreamAsync(
+        this FunctionContext context,
+        string function,
+        Stream content,
+        MessageOptions? options = null
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(content);
+        var (bytes, large) = await PayloadContent.BeginAsync(
+            content,
+            MessageLimits.PayloadBytesMax,
+            context.NodeToken
+        );
+        var chosen = (options ?? MessageOptions.Default) with { Content = large };
+        await context.EnqueueAsync(function, bytes.Span, chosen);
+    }
+
     /// <summary>Sends a text message in UTF-8.</summary>
     /// <param name="context">Context of the invocation.</param>
     /// <param name="function">Function declared with <c>Sends</c>.</param>

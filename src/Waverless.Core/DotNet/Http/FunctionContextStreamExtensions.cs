@@ -20,14 +20,15 @@ public static class FunctionContextStreamExtensions
     /// <summary>Returns the payload as a stream, which can be read until the invocation ends.</summary>
     /// <remarks>
     /// The payload is passed on while it arrives only if the function has a <see cref="Stream"/> or
-    /// <see cref="PipeReader"/> parameter, and the call has no idempotency key.
+    /// <see cref="PipeReader"/> parameter, and the call has no idempotency key. Such a function also reads a
+    /// message above 1 MiB piece by piece, from a stream that can seek.
     /// </remarks>
     /// <param name="context">Context of the invocation.</param>
     public static Stream OpenPayload(this FunctionContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
         return context.Payload.Reader is { } reader
-            ? new PayloadBody(context, reader)
+            ? RequestInput.OpenStored(context.Call) ?? new PayloadBody(context, reader)
             : PipeReader.Create(context.Payload.Bytes).AsStream();
     }
 

@@ -75,6 +75,35 @@ public static class FunctionContextJobExtensions
             );
     }
 
+    /// <summary>Enqueues a job whose payload is the content of a stream, and returns its id.</summary>
+    /// <remarks>
+    /// The call reads the stream to its end, and leaves it open. Content above 1 MiB is stored as an object,
+    /// up to the function's limit for bodies. A function with a <see cref="Stream"/> parameter reads it piece
+    /// by piece.
+    /// </remarks>
+    /// <param name="context">Context of the invocation.</param>
+    /// <param name="function">Address as <c>app/function</c>, or a function of the same app.</param>
+    /// <param name="content">Payload of the function.</param>
+    /// <param name="options">Delay, order and continuation. Null for the defaults.</param>
+    /// <exception cref="InvocationRefusedException">The job was rejected.</exception>
+    public static async ValueTask<string> EnqueueStreamJobAsync(
+        this FunctionContext context,
+        string function,
+        Stream content,
+        JobOptions? options = null
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(content);
+        var (bytes, large) = await PayloadContent.BeginAsync(
+            content,
+            MessageLimits.PayloadBytesMax,
+            context.NodeToken
+        );
+        var chosen = (options ?? JobOptions.Default) with { Content = large };
+        return await context.EnqueueJobAsync(function, bytes, chosen);
+    }
+
     /// <summary>Enqueues a job whose payload is UTF-8 text.</summary>
     /// <inheritdoc cref="EnqueueJobAsync"/>
     public static ValueTask<string> EnqueueTextJobAsync(

@@ -214,6 +214,12 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
 
         var context = Commits.Contexts.OfHost(Scope);
         await Commits.OpenAsync(Ready, app, ct);
+        using var streams = new SentStreams { IsInMemory = true };
+        foreach (var message in messages)
+        {
+            await streams.ReceiveAsync(Commits.Catalog, app, message, ct);
+        }
+
         var entries = messages.ConvertAll(message => new OutboxEntry(
             app,
             message.Bind(Commits.Catalog, app, inherited: null, context) with

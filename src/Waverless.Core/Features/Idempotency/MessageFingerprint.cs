@@ -13,7 +13,7 @@ internal static class MessageFingerprint
     /// </summary>
     public static byte[] Of(Message message) =>
         message.Principal is null
-            ? SHA256.HashData(ScriptMarks.IdentityOf(message.Payload))
+            ? SHA256.HashData(ScriptMarks.IdentityOf(message.Identity))
             : WithoutHeaders(message).With(message.HeaderHash).Normalized;
 
     /// <summary>
@@ -25,7 +25,7 @@ internal static class MessageFingerprint
     {
         if (message.Principal is null)
         {
-            return RepeatedPayloads.Matches(message.Payload, earlier);
+            return RepeatedPayloads.Matches(message.Identity, earlier);
         }
 
         // Releases before 2.0.0 stored the hash without the headers.

@@ -57,7 +57,7 @@ internal sealed class ReusedKeys(CommitPipeline commits, FormerRecords former, T
         {
             Home = home,
             Error = message.Error ?? SkippedEvents.ReusedKeyText,
-            Options = message.Options.OnlyFor(message.Payload.Span) with { Delay = TimeSpan.Zero },
+            Options = message.Options.OnlyFor(message.Identity.Span) with { Delay = TimeSpan.Zero },
         };
 
     /// <summary>Returns the place of a message's key and its stored fingerprint, or null.</summary>

@@ -17,7 +17,7 @@ public interface IJobs
 {
     /// <summary>Enqueues a job and returns its id.</summary>
     /// <param name="function">Function to run, as <c>app/function</c>.</param>
-    /// <param name="payload">Payload of the function, at most 1 MiB.</param>
+    /// <param name="payload">Payload of the function, up to the function's limit for bodies.</param>
     /// <param name="options">
     /// Delay, order and continuation. Null to run the job as soon as possible.
     /// </param>
@@ -57,7 +57,7 @@ public interface IJobs
     {
         ArgumentNullException.ThrowIfNull(call);
         var function = call.Function.ToString();
-        return EnqueueAsync(function, call.Payload, JobOptions.ForJson(options), ct).AsTask();
+        return EnqueueAsync(function, call.Payload, call.Complete(options), ct).AsTask();
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Waverless.Apps;
+using Waverless.Kv;
 
 namespace Waverless.Jobs.Methods;
 
@@ -19,11 +20,20 @@ namespace Waverless.Jobs.Methods;
 /// there. <c>EnqueueTextAsync</c> and <c>EnqueueJsonAsync</c> use that overload too, so a mock needs a
 /// matcher for their bytes.
 /// </para>
+/// <para>
+/// A method can have one <see cref="Stream"/> parameter. Enqueueing the call reads that stream to its end,
+/// leaves it open, and stores the content as an object. Such a call can be enqueued once, and its stream is
+/// not part of <see cref="Payload"/>.
+/// </para>
 /// </remarks>
 public sealed partial class JobCall : IEquatable<JobCall>
 {
-    internal JobCall(FunctionAddress function, ReadOnlyMemory<byte> payload)
+    private readonly Stream? _stream;
+    private int _sends;
+
+    internal JobCall(FunctionAddress function, ReadOnlyMemory<byte> payload, Stream? stream = null)
     {
+        _stream = stream;
         Function = function;
         Payload = payload;
     }
@@ -60,7 +70,7 @@ public sealed partial class JobCall : IEquatable<JobCall>
 
     /// <inheritdoc/>
     public bool Equals(JobCall? other) =>
-        Function == other?.Function && HasArguments(other.Payload);
+        Function == other?.Function && _stream == other._stream && HasArguments(other.Payload);
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => Equals(obj as JobCall);
@@ -70,6 +80,26 @@ public sealed partial class JobCall : IEquatable<JobCall>
 
     /// <summary>Returns the address of the function. Omits the arguments, which can be sensitive.</summary>
     public override string ToString() => Function.ToString();
+
+    /// <summary>Returns the options with which the call is enqueued.</summary>
+    /// <exception cref="InvalidOperationException">An earlier send has read the call's stream.</exception>
+    internal JobOptions Complete(JobOptions? options)
+    {
+        options = JobOptions.ForJson(options);
+        if (_stream is null)
+        {
+            return options;
+        }
+
+        return Interlocked.Increment(ref _sends) == 1
+            ? options with
+            {
+                Content = new PayloadContent(default, _stream) { IsAttachment = true },
+            }
+            : throw new InvalidOperationException(
+                $"The stream of this call of '{Function}' has been read. Create a call with a new stream."
+            );
+    }
 
     private bool HasArguments(ReadOnlyMemory<byte> other)
     {

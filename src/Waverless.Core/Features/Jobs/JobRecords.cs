@@ -238,16 +238,24 @@ internal sealed class JobRecords(
         FunctionAddress function,
         JobTag tag,
         in InvocationResult result
-    ) =>
-        (tag.Then ?? tag.Caller?.Workflow) is { } next
-        && result.Body.Length > MessageLimits.PayloadBytesMax
-            ? InvocationResult.Fail(
+    )
+    {
+        if (
+            (tag.Then ?? tag.Caller?.Workflow) is { } next
+            && result.Body.Length > MessageLimits.PayloadBytesMax
+            && PayloadLimits.Of(catalog.Current).Kept is var bytesMax
+            && result.Body.Length > bytesMax
+        )
+        {
+            return InvocationResult.Fail(
                 InvocationStatus.TooLarge,
                 $"The response of '{function}' has {result.Body.Length} bytes, but the continuation "
-                    + $"'{next}' accepts at most {MessageLimits.PayloadBytesMax}."
-            )
-        : tag.Caller is null ? ValidateStored(function, result)
-        : null;
+                    + $"'{next}' accepts at most {bytesMax}."
+            );
+        }
+
+        return tag.Caller is null ? ValidateStored(function, result) : null;
+    }
 
     /// <summary>Returns an error if a response must be stored and is too large. Otherwise null.</summary>
     public InvocationResult? ValidateStored(FunctionAddress function, in InvocationResult result) =>
@@ -328,7 +336,8 @@ internal sealed class JobRecords(
                                     result,
                                     SensitiveFields.Of(catalog.Current, new(home.App, function))
                                 ),
-                            record
+                            record,
+                            isLarge: result.Body.Length > MessageLimits.PayloadBytesMax
                         )
                     : null,
             }
@@ -414,7 +423,8 @@ internal sealed class JobRecords(
         (PartitionId Home, string? Key) place,
         ReadOnlyMemory<byte> payload,
         EventRecord cause,
-        int depthMax = CascadeLimits.DepthMax
+        int depthMax = CascadeLimits.DepthMax,
+        bool isLarge = false
     )
     {
         var tag = new JobTag(NewKey(), User: JobTag.Of(cause)?.User);
@@ -430,7 +440,8 @@ internal sealed class JobRecords(
             cause,
             NowMs,
             depthMax,
-            origin.Encode()
+            origin.Encode(),
+            isLarge
         );
         if (home == from)
         {

@@ -10,6 +10,38 @@ namespace Waverless.Jobs;
 /// <summary>Methods that enqueue jobs with text or JSON.</summary>
 public static class JobsExtensions
 {
+    /// <summary>Enqueues a job whose payload is the content of a stream, and returns its id.</summary>
+    /// <remarks>
+    /// The call reads the stream to its end, and leaves it open. Content above 1 MiB is stored as an object,
+    /// up to the function's limit for bodies. A function with a <see cref="Stream"/> parameter reads it piece
+    /// by piece.
+    /// </remarks>
+    /// <param name="jobs">The job service.</param>
+    /// <param name="function">Function to run, as <c>app/function</c>.</param>
+    /// <param name="content">Payload of the function.</param>
+    /// <param name="options">Delay, order and continuation. Null for the defaults.</param>
+    /// <param name="ct">Cancels the call if the commit has not started yet.</param>
+    /// <exception cref="ArgumentException">An address, a key or the delay is invalid.</exception>
+    /// <exception cref="KvWriteException">The job was rejected.</exception>
+    public static async ValueTask<string> EnqueueStreamAsync(
+        this IJobs jobs,
+        string function,
+        Stream content,
+        JobOptions? options = null,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(jobs);
+        ArgumentNullException.ThrowIfNull(content);
+        var (bytes, large) = await PayloadContent.BeginAsync(
+            content,
+            MessageLimits.PayloadBytesMax,
+            ct
+        );
+        var chosen = (options ?? JobOptions.Default) with { Content = large };
+        return await jobs.EnqueueAsync(function, bytes, chosen, ct);
+    }
+
     /// <summary>Enqueues a job whose payload is UTF-8 text, and returns its id.</summary>
     /// <param name="jobs">The job service.</param>
     /// <param name="function">Function to run, as <c>app/function</c>.</param>

@@ -85,7 +85,9 @@ internal static class Replies
             EventState.Ready,
             dueMs: 0,
             record.Context.Priority,
-            record
+            payload.Length > MessageLimits.PayloadBytesMax
+                ? commit.Detach(record, isAccepted: true)
+                : record
         );
     }
 

@@ -135,6 +135,24 @@ internal sealed class NodeTenants(
             range => commits.Engine.ScanAsync(app.Partitions.IdOfValue(tenant), range, default, ct)
         );
 
+    /// <summary>Returns the size of the blob that a value describes. 0 for another value.</summary>
+    private static async ValueTask<long> BlobBytesAsync(
+        RecordReader records,
+        KvEntry entry,
+        CancellationToken ct
+    )
+    {
+        if (BlobDescriptor.Decode(entry.Value.Span) is not { } blob)
+        {
+            return 0;
+        }
+
+        var name = BlobKeys.Headers(blob.Id.Span);
+        var headers = await records.ReadRecordAsync(name, ct);
+        var chunks = (blob.Length + blob.ChunkBytes - 1) / blob.ChunkBytes;
+        return blob.Length + (chunks * name.Length) + ((name.Length + headers?.Length) ?? 0);
+    }
+
     private async ValueTask<TenantStorageUsage> MeasureAsync(
         DeployedApp app,
         string tenant,
@@ -142,20 +160,19 @@ internal sealed class NodeTenants(
     )
     {
         var (keys, bytes, home) = (0L, 0L, app.Partitions.IdOfValue(tenant));
+        var records = new RecordReader(commits.Engine, home);
         await foreach (var entry in ReadKeysAsync(app, tenant, ct))
         {
             keys++;
             bytes += entry.Key.Span.Length + entry.Value.Length;
-            if (BlobDescriptor.Decode(entry.Value.Span) is { } blob)
+            bytes += await BlobBytesAsync(records, entry, ct);
+        }
+
+        foreach (var entry in await records.ReadRangeAsync(KvRange.Prefix(PayloadKeys.Prefix), ct))
+        {
+            if (PayloadKeys.TenantOf(entry.Key.ToString()) == tenant)
             {
-                var name = BlobKeys.Headers(blob.Id.Span);
-                var headers = await new RecordReader(commits.Engine, home).ReadRecordAsync(
-                    name,
-                    ct
-                );
-                var chunks = (blob.Length + blob.ChunkBytes - 1) / blob.ChunkBytes;
-                bytes +=
-                    blob.Length + (chunks * name.Length) + ((name.Length + headers?.Length) ?? 0);
+                bytes += await BlobBytesAsync(records, entry, ct);
             }
         }
 

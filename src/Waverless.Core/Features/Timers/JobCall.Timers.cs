@@ -9,6 +9,11 @@ public sealed partial class JobCall
     /// <param name="name">Name of the timer.</param>
     /// <param name="when">The schedule.</param>
     /// <exception cref="ArgumentException">The name is invalid, or the arguments exceed 16 KiB.</exception>
+    /// <exception cref="NotSupportedException">The call has a stream.</exception>
     public NamedTimer ToTimer(string name, FunctionTimer when) =>
-        new(name, Function.Function, when) { Payload = Payload };
+        _stream is null
+            ? new(name, Function.Function, when) { Payload = Payload }
+            : throw new NotSupportedException(
+                $"A timer cannot store the stream of '{Function}'. Write a blob, and pass its key."
+            );
 }

@@ -119,7 +119,7 @@ public static class FunctionContextWorkflowExtensions
     /// <param name="context">Context of the invocation.</param>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
-    /// <param name="input">Input of a new run, at most 1 MiB. An open run keeps its input.</param>
+    /// <param name="input">Input of a new run, at most 8 MiB. An open run keeps its input.</param>
     /// <param name="inputType">JSON metadata of the input.</param>
     /// <param name="name">Name of the event.</param>
     /// <param name="data">Data of the event, at most 1 MiB.</param>
@@ -160,7 +160,7 @@ public static class FunctionContextWorkflowExtensions
     /// <param name="context">Context of the invocation.</param>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
-    /// <param name="input">Input of a new run, at most 1 MiB. An open run keeps its input.</param>
+    /// <param name="input">Input of a new run, at most 8 MiB. An open run keeps its input.</param>
     /// <param name="name">Name of the event.</param>
     /// <param name="data">Data of the event, at most 1 MiB.</param>
     /// <param name="options">Partition key and fairness key. Null for the defaults.</param>

@@ -24,7 +24,7 @@ public interface IWorkflows
 {
     /// <summary>Starts a workflow and returns its id.</summary>
     /// <param name="function">Function with the workflow's code, as <c>app/function</c>.</param>
-    /// <param name="input">Input of the workflow, at most 1 MiB.</param>
+    /// <param name="input">Input of the workflow, at most 8 MiB.</param>
     /// <param name="options">Id and delay. Null for a new id and no delay.</param>
     /// <param name="ct">Cancels the wait for the start of the commit.</param>
     /// <exception cref="ArgumentException">
@@ -47,7 +47,7 @@ public interface IWorkflows
     /// throws a <c>TimeoutException</c>.
     /// </remarks>
     /// <param name="function">Function with the workflow's code, as <c>app/function</c>.</param>
-    /// <param name="input">Input of the workflow, at most 1 MiB.</param>
+    /// <param name="input">Input of the workflow, at most 8 MiB.</param>
     /// <param name="options">Id and delay.</param>
     /// <param name="ct">Cancels the wait for the start of the commit.</param>
     /// <inheritdoc cref="StartAsync" path="/exception"/>
@@ -101,7 +101,7 @@ public interface IWorkflows
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
     /// <param name="name">Name of the event.</param>
-    /// <param name="data">Data of the event, at most 1 MiB.</param>
+    /// <param name="data">Data of the event, at most 8 MiB.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>False if there is no such workflow, or if it has ended.</returns>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
@@ -130,7 +130,7 @@ public interface IWorkflows
     /// </remarks>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
-    /// <param name="input">Input of a new run, at most 1 MiB. An open run keeps its input.</param>
+    /// <param name="input">Input of a new run, at most 8 MiB. An open run keeps its input.</param>
     /// <param name="name">Name of the event.</param>
     /// <param name="data">Data of the event, at most 1 MiB.</param>
     /// <param name="options">Partition key and fairness key. Null for the defaults.</param>

@@ -41,8 +41,8 @@ internal static class WorkflowLimits
     /// </summary>
     public const int StoredBytesMax = 11 * 1024 * 1024;
 
-    /// <summary>Maximum size in bytes of a result from a step, a call or a workflow.</summary>
-    /// <remarks>A larger result fails the step or workflow.</remarks>
+    /// <summary>Maximum size in bytes of the result of a workflow, and of its reply to a request.</summary>
+    /// <remarks>A larger one fails. Steps and calls have <see cref="PayloadLimits.KeptBytesMax"/>.</remarks>
     public const int ResultBytesMax = MessageLimits.PayloadBytesMax;
 
     /// <summary>Maximum length of a workflow id in UTF-8 bytes.</summary>

@@ -131,7 +131,7 @@ public static class WorkflowsExtensions
     /// <param name="workflows">The workflow service.</param>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
-    /// <param name="input">Input of a new run, at most 1 MiB. An open run keeps its input.</param>
+    /// <param name="input">Input of a new run, at most 8 MiB. An open run keeps its input.</param>
     /// <param name="inputType">JSON metadata of the input.</param>
     /// <param name="name">Name of the event.</param>
     /// <param name="data">Data of the event, at most 1 MiB.</param>
@@ -172,7 +172,7 @@ public static class WorkflowsExtensions
     /// <param name="workflows">The workflow service.</param>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>
-    /// <param name="input">Input of a new run, at most 1 MiB. An open run keeps its input.</param>
+    /// <param name="input">Input of a new run, at most 8 MiB. An open run keeps its input.</param>
     /// <param name="name">Name of the event.</param>
     /// <param name="data">Data of the event, at most 1 MiB.</param>
     /// <param name="options">Partition key and fairness key. Null for the defaults.</param>

@@ -5,6 +5,7 @@ using Waverless.Events;
 using Waverless.Flow;
 using Waverless.History;
 using Waverless.Invocations;
+using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
 using Waverless.Locks;
 using Waverless.Serialization;
@@ -222,10 +223,9 @@ internal sealed partial class AppKvStore(
         batch.SubmitBlobs();
         LossPolicy.RefuseStale.Report(batch.Loss);
         var context = app == PartitionId.MetadataApp ? default : commits.Contexts.OfHost(Scope);
-        var write =
-            IsOpen && !commits.Catalog.Plugins.NeedCheck(app, batch, call: null)
-                ? Commit(batch, context, ct)
-                : CommitWhenReadyAsync(batch, context, ct);
+        var write = SentStreams.AreIn(batch)
+            ? CommitStreamAsync(batch, context, ct)
+            : CommitChecked(batch, context, ct);
 
         // The node checks the results of its own writes to the metadata.
         return batch.IsSingle && app != PartitionId.MetadataApp
@@ -395,6 +395,27 @@ internal sealed partial class AppKvStore(
         var name = new LockName(commits.PartitionOf(app, key.Span), new KvKey(key.Span.ToArray()));
         return await locks.AcquireAsync(name, mode, lease, ct);
     }
+
+    private async ValueTask<CommitResult> CommitStreamAsync(
+        KvBatch batch,
+        WorkContext context,
+        CancellationToken ct
+    )
+    {
+        await OpenAsync(ct);
+        using var streams = new SentStreams();
+        await streams.ReceiveAsync(commits.Catalog, app, batch.Messages[0], ct);
+        return await CommitChecked(batch, context, ct);
+    }
+
+    private ValueTask<CommitResult> CommitChecked(
+        KvBatch batch,
+        in WorkContext context,
+        CancellationToken ct
+    ) =>
+        IsOpen && !commits.Catalog.Plugins.NeedCheck(app, batch, call: null)
+            ? Commit(batch, context, ct)
+            : CommitWhenReadyAsync(batch, context, ct);
 
     private ValueTask<CommitResult> Commit(
         KvBatch batch,

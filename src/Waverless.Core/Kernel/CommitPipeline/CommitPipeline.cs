@@ -234,6 +234,24 @@ internal sealed class CommitPipeline(
         in BuiltCommit built,
         in CommitOrigin origin,
         CancellationToken ct
+    ) =>
+        built.Commit.Payloads is null
+            ? ApplyNowAsync(built, origin, ct)
+            : ApplyWithPayloadsAsync(built, origin, ct);
+
+    private ValueTask<CommitResult> ApplyWithPayloadsAsync(
+        BuiltCommit built,
+        CommitOrigin origin,
+        CancellationToken ct
+    ) =>
+        catalog
+            .Plugins.Find<PayloadStore>()!
+            .CommitAsync(built.Partition, built.Commit, () => ApplyNowAsync(built, origin, ct), ct);
+
+    private ValueTask<CommitResult> ApplyNowAsync(
+        in BuiltCommit built,
+        in CommitOrigin origin,
+        CancellationToken ct
     )
     {
         var (commit, _, app, _, partition, snapshot, nowMs, delayed) = built;

@@ -57,6 +57,7 @@ internal static class FollowUp
     /// <param name="nowMs">Current time in Unix milliseconds.</param>
     /// <param name="depthMax">Cascade depth above which the message is a dead letter.</param>
     /// <param name="origin">The value of <see cref="EventRecord.StartedBy"/>.</param>
+    /// <param name="isLarge">Whether the payload is stored as a blob.</param>
     public static EventRecord Add(
         Commit commit,
         PartitionId from,
@@ -67,7 +68,8 @@ internal static class FollowUp
         EventRecord cause,
         long nowMs,
         int depthMax = CascadeLimits.DepthMax,
-        string? origin = null
+        string? origin = null,
+        bool isLarge = false
     )
     {
         var depth = cause.Cascade.Depth + 1;
@@ -92,7 +94,7 @@ internal static class FollowUp
             isTooDeep ? EventState.Dead : EventState.Ready,
             dueMs: 0,
             record.Context.Priority,
-            record
+            isLarge ? commit.Detach(record, isAccepted: true) : record
         );
         return record;
     }

@@ -60,7 +60,19 @@ public sealed class FunctionEvent
         (Record.Flags & EventFlags.HasValue) != 0 ? Captured : null;
 
     /// <summary>Payload of a message or timer. Empty for key events.</summary>
-    public ReadOnlyMemory<byte> Payload => Record.Kind.IsKeyChange() ? default : Record.Body;
+    /// <exception cref="InvalidOperationException">
+    /// The function takes a stream, and the payload exceeds 1 MiB.
+    /// </exception>
+    public ReadOnlyMemory<byte> Payload =>
+        Record switch
+        {
+            { Stored.IsAttachment: false } => throw new InvalidOperationException(
+                $"The payload has {Record.ObjectBytes} bytes, and was not loaded. Read it from the "
+                    + "function's stream."
+            ),
+            _ when Record.Kind.IsKeyChange() => default,
+            _ => Record.Body,
+        };
 
     /// <summary>Reason passed to <see cref="Fail"/>. Null if the event has not failed.</summary>
     public string? Failure => _batch?.FailureOf(this);

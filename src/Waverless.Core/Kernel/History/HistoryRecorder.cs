@@ -135,7 +135,7 @@ internal sealed class HistoryRecorder(
             // A replay must not take the missing bytes of a stream for an empty body.
             input = new(
                 default,
-                Math.Max(1, call.Request?.StreamBytes ?? input.Length),
+                Math.Max(1, call.StoredInput?.Length ?? call.Request?.StreamBytes ?? input.Length),
                 input.ContentType
             );
         }

@@ -441,6 +441,13 @@ public sealed class Invocation : IStrand, IInvocationStart
         set => DetailsFor(value is not null)?.LoadedQuery = value;
     }
 
+    /// <summary>The blob of a large message that the function reads as a stream. Otherwise null.</summary>
+    internal KvBlobReader? StoredInput
+    {
+        get => _details?.StoredInput;
+        set => DetailsFor(value is not null)?.StoredInput = value;
+    }
+
     /// <summary>Options of a manual replay. Null if the invocation is not a replay.</summary>
     internal Replay? Replay
     {
@@ -578,6 +585,8 @@ public sealed class Invocation : IStrand, IInvocationStart
         public LoadedInput? LoadedInput { get; set; }
 
         public string? LoadedQuery { get; set; }
+
+        public KvBlobReader? StoredInput { get; set; }
 
         public Deadline ResponseDeadline { get; set; }
 

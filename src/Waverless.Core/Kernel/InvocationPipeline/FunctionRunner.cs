@@ -16,7 +16,8 @@ internal sealed class FunctionRunner(
     Contention contention,
     CallLimiter limiter,
     IGuestThreads threads,
-    TimeProvider time
+    TimeProvider time,
+    Func<InputLoader> createLoader
 )
 {
     private readonly ThreadWaiter _waiter = new(threads);
@@ -34,6 +35,28 @@ internal sealed class FunctionRunner(
     public ValueTask<FunctionOutcome> RunAsync(
         DeployedFunction function,
         FunctionCall call,
+        long now
+    ) =>
+        call.Invocation.Event?.Stored is null
+            ? RunLoadedAsync(function, call, now)
+            : LoadAndRunAsync(function, call);
+
+    private async ValueTask<FunctionOutcome> LoadAndRunAsync(
+        DeployedFunction function,
+        FunctionCall call
+    )
+    {
+        using var loader = createLoader();
+        var loading = loader.LoadAsync(function, call);
+        var refusal = function.App.Traits.RunsSynchronously ? _waiter.Wait(loading) : await loading;
+        return refusal is { } failure
+            ? new(listeners.Rejected(function, failure), false)
+            : await RunLoadedAsync(function, call, time.GetTimestamp());
+    }
+
+    private ValueTask<FunctionOutcome> RunLoadedAsync(
+        DeployedFunction function,
+        in FunctionCall call,
         long now
     )
     {

@@ -70,7 +70,9 @@ internal sealed class JobParameters(IMethodSymbol method, JsonTypes json, List<F
             return null;
         }
 
-        return ParameterRules.Apply(parameter, Store(parameter, symbol.IsParams));
+        return Names.Of(symbol.Type) == Names.Stream
+            ? StoreStream(parameter)
+            : ParameterRules.Apply(parameter, Store(parameter, symbol.IsParams));
     }
 
     private string? Validate(Parameter parameter)
@@ -79,6 +81,11 @@ internal sealed class JobParameters(IMethodSymbol method, JsonTypes json, List<F
         if (ParameterShape.Validate(parameter) is { } reason)
         {
             return reason;
+        }
+
+        if (Names.Of(type) == Names.Stream)
+        {
+            return ValidateStream(parameter);
         }
 
         if (IsUnreadable(type) || ContextArgument.Read(parameter) is not null)
@@ -90,6 +97,26 @@ internal sealed class JobParameters(IMethodSymbol method, JsonTypes json, List<F
         return method.Find(Names.Timer) is not null && !ParameterShape.IsOptional(parameter)
             ? "gets no argument from [Timer]; give it a default value, or set the timer with ToTimer"
             : null;
+    }
+
+    private string? ValidateStream(Parameter parameter)
+    {
+        if (Stored.Exists(one => one.IsStream))
+        {
+            return "is a second stream; a job stores one, so write the others as blobs and pass their keys";
+        }
+
+        return method.Find(Names.Timer) is not null || ParameterShape.IsOptional(parameter)
+            ? "is a stream, which each call must pass; remove its default value, '?' and [Timer]"
+            : null;
+    }
+
+    private Argument StoreStream(Parameter parameter)
+    {
+        Stored.Add(
+            new(parameter.Name, $"{Names.Stream} @{parameter.Name}", "") { IsStream = true }
+        );
+        return new(Names.Stream, $"stored.OpenStream({Names.Literal(parameter.Name)})");
     }
 
     private string MetadataOf(ITypeSymbol type) =>

@@ -1,3 +1,4 @@
+using System.Text;
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Letters;
@@ -119,6 +120,12 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
     private static DeadLetterDetail DetailOf(Node node, DeadLetter letter)
     {
         var payload = letter.Record.Payload.Span;
+        if (letter.Record.Stored is { Length: var bytes })
+        {
+            var size = Encoding.UTF8.GetBytes($"({bytes} bytes in an object)");
+            payload = (byte[])[.. payload, .. size];
+        }
+
         var errors = letter.Record.Errors.Select(error => new AttemptInfo(
             error.Attempt,
             DeadLetterJson.TimeOf(error.TimeMs),

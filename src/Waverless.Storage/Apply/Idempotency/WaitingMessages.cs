@@ -59,8 +59,11 @@ internal sealed class WaitingMessages(
         {
             if (Read(function, place.State, place.Position) is { } message)
             {
-                // After an import, the id can also belong to a message of this store.
-                return value.StartsWith(SHA256.HashData(ScriptMarks.IdentityOf(message.Payload)))
+                // After an import, the id can also belong to a message of this store. A large payload is
+                // not read here, so its message keeps the record.
+                return
+                    message.Stored is not null
+                    || value.StartsWith(SHA256.HashData(ScriptMarks.IdentityOf(message.Payload)))
                     ? CommitOrder.Of(place.Position)
                     : null;
             }

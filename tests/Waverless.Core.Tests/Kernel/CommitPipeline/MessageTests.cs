@@ -1,4 +1,5 @@
 using System.Text;
+using Waverless.Apps;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Simulation;
@@ -184,7 +185,7 @@ public sealed class MessageTests
             var node = await _sim.BootAsync();
             var store = node.Store("shop");
             var large = await store
-                .EnqueueAsync("pack", new byte[MessageLimits.PayloadBytesMax + 1])
+                .EnqueueAsync("pack", new byte[FunctionLimits.BodyDefault + 1])
                 .OrRefusalAsync();
             var small = await store.EnqueueAsync("small", new byte[11]).OrRefusalAsync();
             var many = new KvBatch();
@@ -194,7 +195,7 @@ public sealed class MessageTests
             }
 
             Assert.Equal(CommitRejection.TooLarge, large.Rejection);
-            Assert.Contains("1048577 bytes", large.Reason, StringComparison.Ordinal);
+            Assert.Contains("16777217 bytes", large.Reason, StringComparison.Ordinal);
             Assert.Equal(CommitRejection.TooLarge, small.Rejection);
             Assert.Contains("at most 10", small.Reason, StringComparison.Ordinal);
             var refused = await store.CommitAsync(many);

@@ -72,10 +72,10 @@ public sealed class WorkflowLimitTests
                     _ = context.Step(new string('x', 201), () => Task.CompletedTask);
                 });
                 var failed = await Assert.ThrowsAsync<StepFailedException>(() =>
-                    context.Step("long", () => Task.FromResult(new string('x', 1024 * 1024)))
+                    context.Step("long", () => Task.FromResult(new string('x', 8 << 20)))
                 );
                 await Assert.ThrowsAsync<StepFailedException>(() =>
-                    context.Call("upper", new byte[(1024 * 1024) + 1])
+                    context.Call("upper", new byte[(16 << 20) + 1])
                 );
                 return named.Message + failed.Message;
             }
@@ -83,7 +83,7 @@ public sealed class WorkflowLimitTests
 
         var result = await flow.ResultAsync(await flow.BeginAsync());
         Assert.Contains("expected 1 to 200", result);
-        Assert.Contains("The result has 1048578 bytes", result);
+        Assert.Contains("The result has 8388610 bytes", result);
         await Assert.ThrowsAsync<ArgumentException>(() =>
             flow.BeginAsync("", new string('x', 201))
         );

@@ -29,7 +29,7 @@ internal static class FunctionAccess
             );
             context.Payload = Payload.From(bytes, context.Payload.ContentType);
             (context.Host as INodeHost)?.Logs.SetBuffered(context.Payload);
-            if (context.Call.HasMiddleware)
+            if (context.Call is { HasMiddleware: true, StoredInput: null })
             {
                 // The function's runtime, or the next run, cannot read the stream again.
                 context.Call.KeepInput(context.Payload);

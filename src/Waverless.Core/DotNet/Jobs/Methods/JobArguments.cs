@@ -6,6 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Serialization;
@@ -106,6 +107,16 @@ public sealed class JobArguments
             );
         }
     }
+
+    /// <summary>Returns the argument of a <see cref="Stream"/> parameter, which can seek.</summary>
+    /// <param name="name">Name of the parameter.</param>
+    /// <exception cref="InvocationRefusedException">The job has no stream.</exception>
+    public Stream OpenStream(string name) =>
+        _context.Call is { StoredInput: { } blob, Event.Stored.IsAttachment: true }
+            ? new BlobStream(blob, leavesOpen: true)
+            : throw Invalid(
+                $"it has no stream for '{name}'. Enqueue a call of its generated class."
+            );
 
     /// <summary>Returns whether the job has an argument.</summary>
     /// <param name="name">Name of the parameter.</param>

@@ -151,4 +151,15 @@ public static class JobBinding
 
         return new(FunctionAddress.Parse(function), payload.WrittenMemory);
     }
+
+    /// <summary>Adds the argument of a <see cref="Stream"/> parameter to a call.</summary>
+    /// <param name="call">The call with its other arguments.</param>
+    /// <param name="name">Name of the parameter.</param>
+    /// <param name="stream">The argument.</param>
+    public static JobCall WithStream(JobCall call, string name, Stream stream)
+    {
+        ArgumentNullException.ThrowIfNull(call);
+        ArgumentNullException.ThrowIfNull(stream, name);
+        return new(call.Function, call.Payload, stream);
+    }
 }

@@ -65,7 +65,7 @@ internal sealed class DetachedCalls(
             return new DetachedCall(default, missing);
         }
 
-        var bytesMax = Math.Min(MessageLimits.PayloadBytesMax, function.Manifest.Limits.Body);
+        var bytesMax = PayloadLimits.Of(commits.Catalog).For(function);
         using var lease = budget.Open(request.Payload);
         var read = await PayloadReader.ReadAsync(request.Payload, bytesMax, lease, ct);
         if (read.Rejection is { } refusal)

@@ -20,6 +20,7 @@ internal sealed class IdempotentJobs(InvocationRun run, JobQueue queue)
     public async ValueTask<string> EnqueueAsync(Message job, CancellationToken ct)
     {
         var context = run.Outgoing();
+        await new InvocationWrites(run).ReceiveAsync(job, ct);
         job = job.Bind(run.Catalog, run.Call.Address.App, run.Call.PartitionKey, context);
         job = IdempotentSends.WithTenant(
             run.Commits.Contexts,
@@ -76,8 +77,8 @@ internal sealed class IdempotentJobs(InvocationRun run, JobQueue queue)
         )
         {
             return ScriptMarks
-                .IdentityOf(first.Job.Payload)
-                .SequenceEqual(ScriptMarks.IdentityOf(job.Payload))
+                .IdentityOf(first.Job.Identity)
+                .SequenceEqual(ScriptMarks.IdentityOf(job.Identity))
                 ? $"{new JobId(first.Job.Job!.Key, home)}"
                 : throw Reused(job);
         }

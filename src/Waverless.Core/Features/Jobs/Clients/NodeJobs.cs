@@ -4,6 +4,7 @@ using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Sql;
 using Waverless.Tenancy;
 
@@ -60,6 +61,8 @@ internal sealed class NodeJobs(
             sender: context
         );
         var message = JobMessage.Create(id, function, payload.ToArray(), chosen);
+        using var streams = chosen.Content is null ? null : new SentStreams();
+        await (streams?.ReceiveAsync(commits.Catalog, id.Home.App, message, ct) ?? default);
         var queued = await Queue.EnqueueAsync(message, context, ct);
         return queued.Result.IsCommitted
             ? queued.Id?.ToString()
@@ -316,7 +319,11 @@ internal sealed class NodeJobs(
                     OwnTags = WorkTags.In(
                         entry.Message.BaggageWith(entry.Message.Sender?.Value.Baggage ?? default)
                     ),
-                    Details = JobRecorder.WithPayload(JobDetails.None, entry.Message.Payload),
+                    Details = JobRecorder.WithPayload(
+                        JobDetails.None,
+                        entry.Message.Payload,
+                        entry.Message.Options.Content?.Length
+                    ),
                     State = JobState.Waiting,
                     CreatedAt = DateTimeOffset.FromUnixTimeMilliseconds(id.CreatedMs),
                 };

@@ -23,7 +23,7 @@ internal sealed class JobRecorder(AppCatalog catalog, KvLimits limits, uint node
             SensitiveFields.Union(declared, earlier.Sensitive),
             SensitiveNote.Read(record.StackTrace)
         );
-        return WithPayload(earlier, record.Body) with
+        return WithPayload(earlier, record.Body, record.Stored?.Length) with
         {
             Sensitive = SensitiveInput.FieldsOf(known, record, apps) is { } fields
                 ? [.. fields.Names.Order(StringComparer.Ordinal)]
@@ -34,8 +34,15 @@ internal sealed class JobRecorder(AppCatalog catalog, KvLimits limits, uint node
         };
     }
 
-    public static JobDetails WithPayload(JobDetails details, ReadOnlyMemory<byte> payload) =>
-        payload.Length <= JobLimits.KeptPayloadBytesMax
+    /// <param name="details">The details.</param>
+    /// <param name="payload">The bytes in the job's event.</param>
+    /// <param name="stored">Size of the rest, which a blob holds. Null if there is no blob.</param>
+    public static JobDetails WithPayload(
+        JobDetails details,
+        ReadOnlyMemory<byte> payload,
+        long? stored
+    ) =>
+        stored is null && payload.Length <= JobLimits.KeptPayloadBytesMax
             ? details with
             {
                 Payload = payload,
@@ -45,7 +52,7 @@ internal sealed class JobRecorder(AppCatalog catalog, KvLimits limits, uint node
             : details with
             {
                 Payload = null,
-                PayloadBytes = payload.Length,
+                PayloadBytes = int.CreateSaturating(payload.Length + (stored ?? 0)),
                 Loss = PayloadLoss.TooLarge,
             };
 

@@ -78,9 +78,10 @@ internal sealed partial class StartMarkers(AppCatalog catalog, TimeSpan retentio
         {
             Key = input.CarriesEvent ? (input with { Type = null }).Encode() : record.Key,
             Payload =
-                input.Kind == WorkflowInputKind.Start
+                input.Kind == WorkflowInputKind.Start && record.Stored is null
                     ? ReusedIds.ToMarker(record.Payload)
                     : default,
+            Stored = null,
             Source = null,
             Cascade = default,
         };

@@ -103,7 +103,7 @@ public sealed class WorkflowHandle<T>
     /// <inheritdoc cref="IWorkflows.StartOrRaiseAsync" path="/remarks"/>
     /// <typeparam name="TIn">Type of the input.</typeparam>
     /// <typeparam name="TData">Type of the data.</typeparam>
-    /// <param name="input">Input of a new run, at most 1 MiB. An open run keeps its input.</param>
+    /// <param name="input">Input of a new run, at most 8 MiB. An open run keeps its input.</param>
     /// <param name="inputType">JSON metadata of the input.</param>
     /// <param name="name">Name of the event.</param>
     /// <param name="data">Data of the event, at most 1 MiB.</param>
@@ -154,7 +154,7 @@ public sealed class WorkflowHandle<T>
     /// <inheritdoc cref="IWorkflows.StartOrRaiseAsync" path="/remarks"/>
     /// <typeparam name="TIn">Type of the input.</typeparam>
     /// <typeparam name="TData">Type of the data.</typeparam>
-    /// <param name="input">Input of a new run, at most 1 MiB. An open run keeps its input.</param>
+    /// <param name="input">Input of a new run, at most 8 MiB. An open run keeps its input.</param>
     /// <param name="name">Name of the event.</param>
     /// <param name="data">Data of the event, at most 1 MiB.</param>
     /// <param name="options">Partition key and fairness key. Null for the defaults.</param>

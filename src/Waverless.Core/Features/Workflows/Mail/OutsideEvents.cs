@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Waverless.Kv;
 
 namespace Waverless.Workflows;
 
@@ -15,7 +16,9 @@ internal static class OutsideEvents
     /// <summary>Marks an object or an array. Other data has no members, and stays unchanged.</summary>
     public static ReadOnlyMemory<byte> Mark(ReadOnlyMemory<byte> data)
     {
-        if (data.Length > WorkflowLimits.ResultBytesMax - Suffix.Length || !HasMembers(data))
+        // The mark must not turn a message into an object, which not every host can store.
+        var room = MessageLimits.PayloadBytesMax - data.Length;
+        if ((room >= 0 && room < Suffix.Length) || !HasMembers(data))
         {
             return data;
         }

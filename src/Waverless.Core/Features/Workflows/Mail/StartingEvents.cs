@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
@@ -111,16 +112,27 @@ internal sealed class StartingEvents(CommitPipeline commits) : IMessageStage
         return combined;
     }
 
-    public MessageRejection? Refuse(string app, Message message) =>
-        WorkflowInput.IsStartIn(message.Request.Span)
-        && WorkflowInput.Decode(message.Request.Span) is { CarriesEvent: true } input
-            ? MessageRejection.Of(
-                commits.Catalog,
-                app,
-                sender: null,
-                new(message.Target, input.ReadEvent().Data, MessageOptions.Default)
+    public MessageRejection? Refuse(string app, Message message)
+    {
+        if (
+            !WorkflowInput.IsStartIn(message.Request.Span)
+            || WorkflowInput.Decode(message.Request.Span) is not { CarriesEvent: true } input
+        )
+        {
+            return null;
+        }
+
+        // The data is in the header of the start, and only a payload can become an object.
+        var raised = new Message(message.Target, input.ReadEvent().Data, MessageOptions.Default);
+        return raised.IsLarge
+            ? new(
+                InvocationStatus.TooLarge,
+                $"An event that is sent with the start of '{message.Resolve(app)}' has "
+                    + $"{raised.Payload.Length} bytes; expected at most {MessageLimits.PayloadBytesMax}. "
+                    + "Raise the event after the start has been committed."
             )
-            : null;
+            : MessageRejection.Of(commits.Catalog, app, sender: null, raised);
+    }
 
     private static bool HasStart(IReadOnlyList<Message> messages)
     {

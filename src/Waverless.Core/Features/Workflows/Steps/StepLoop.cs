@@ -2,6 +2,7 @@ using System.Globalization;
 using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.Workflows;
 
@@ -354,7 +355,8 @@ internal sealed class StepLoop(
                 waiting.IsConsumed
                 || WorkflowInput.Of(waiting.Record) is not { } message
                 || !progress.TryMarkSeen(waiting, message)
-                || await RequestAdmission.IsRepeatedAsync(turn, journal, message, waiting.Record)
+                || await LoadAsync(waiting) is not { } record
+                || await RequestAdmission.IsRepeatedAsync(turn, journal, message, record)
             )
             {
                 continue;
@@ -375,7 +377,7 @@ internal sealed class StepLoop(
             while (
                 !progress.IsEnding
                 && !_hasWaitingCancellation
-                && timers.FindOverdue(run, message, waiting.Record) is { } fired
+                && timers.FindOverdue(run, message, record) is { } fired
             )
             {
                 await progress.AcceptAsync(fired, null);
@@ -390,7 +392,7 @@ internal sealed class StepLoop(
 
             if (message.Kind == WorkflowInputKind.Terminate)
             {
-                progress.Termination = waiting.Record.Payload;
+                progress.Termination = record.Payload;
             }
             else if (message.CarriesEvent)
             {
@@ -399,7 +401,7 @@ internal sealed class StepLoop(
                 if (!_hasWaitingRestart)
                 {
                     await progress.AcceptAsync(
-                        RunSuccession.ToEvent(journal, turn.NowMs, message, waiting.Record),
+                        RunSuccession.ToEvent(journal, turn.NowMs, message, record),
                         waiting
                     );
                 }
@@ -423,7 +425,7 @@ internal sealed class StepLoop(
                 await TurnRouter.ClearMarkerAsync(
                     turn,
                     restarts: true,
-                    waiting.Record,
+                    record,
                     waiting.Position.Revision
                 );
             }
@@ -433,7 +435,7 @@ internal sealed class StepLoop(
                 progress.Complete(waiting);
                 journal.MustSave = true;
             }
-            else if (InputOf(message, waiting.Record) is { } item)
+            else if (InputOf(message, record) is { } item)
             {
                 await progress.AcceptAsync(item, waiting);
             }
@@ -443,6 +445,14 @@ internal sealed class StepLoop(
             }
         }
     }
+
+    /// <summary>Returns a waiting message with its whole payload. Null if the store lacks that.</summary>
+    private ValueTask<EventRecord?> LoadAsync(PendingEvent waiting) =>
+        waiting.Record.Stored is null
+            ? new(waiting.Record)
+            : turn
+                .Host.Catalog.Plugins.Find<PayloadStore>()!
+                .LoadAsync(turn.Call.Home, waiting.Record, waiting.Position.Revision, default);
 
     /// <summary>
     /// Returns the input that a waiting message contains. Null if its own turn must handle it.

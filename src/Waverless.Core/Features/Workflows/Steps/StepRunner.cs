@@ -380,8 +380,10 @@ internal sealed class StepRunner(
         return await running;
     }
 
+    private int ResultBytesMax => PayloadLimits.Of(turn.Host.Catalog).Kept;
+
     private HistoryItem OutcomeOf(OpenStep step, StepScope scope, byte[] result) =>
-        result.Length <= WorkflowLimits.ResultBytesMax
+        result.Length <= MessageLimits.PayloadBytesMax || result.Length <= ResultBytesMax
             ? new HistoryItem(HistoryKind.Completed, step.Number, turn.NowMs)
             {
                 Data = result,
@@ -389,7 +391,7 @@ internal sealed class StepRunner(
             }
             : Failure(
                 step.Number,
-                $"The result has {result.Length} bytes; expected at most {WorkflowLimits.ResultBytesMax}."
+                $"The result has {result.Length} bytes; expected at most {ResultBytesMax}."
             ) with
             {
                 Doubt = Doubt.Lost,

@@ -52,6 +52,9 @@ internal sealed class PartitionKeySource(string name)
     public PartitionKeyPlace? Member =>
         Places is [.., { Path.IsEmpty: false, IsComputed: false } last] ? last : null;
 
+    /// <summary>Whether the key, or a copy that must agree with it, can be in the payload.</summary>
+    public bool ReadsPayload => Places.Concat(Copies).Any(one => one.Part == KeyInputPart.Payload);
+
     /// <summary>Returns the key in a payload, in normal form. Null if the payload has none.</summary>
     public string? InPayload(ReadOnlySpan<byte> payload) => Find(default, payload).Key;
 

@@ -25,7 +25,7 @@ internal readonly ref struct MessageAppender(
         var batchBytes = 0L;
         for (var index = 0; index < messages.Count; index++)
         {
-            batchBytes += messages[index].Payload.Length;
+            batchBytes += messages[index].IsLarge ? 0 : messages[index].Payload.Length;
         }
 
         var delayed = 0;
@@ -110,6 +110,7 @@ internal readonly ref struct MessageAppender(
             Kind = EventKind.Message,
             Key = message.Tag?.ToKey(message.Request.Span, context.Baggage) ?? message.Request,
             Payload = message.Payload,
+            Stored = options.Content?.ReferenceIn(context),
             OrderingKey = options.OrderingKey is { } key ? Encoding.UTF8.GetBytes(key) : default,
             Cascade = isRoot ? default : origin.Cascade with { Depth = depth },
             Context = context.For(partitionKey).WithLongKey(message.LongKey),
@@ -154,7 +155,7 @@ internal readonly ref struct MessageAppender(
     {
         var (home, name, state, dueMs, priority) = draft.Target;
         var function = Encoding.UTF8.GetBytes(name);
-        var record = draft.Record;
+        var record = CarryPayload(draft.Message, draft.Record);
         PartitionId? elsewhere = draft.IsLocal ? null : home;
         if (draft.Once is { } once)
         {
@@ -177,6 +178,25 @@ internal readonly ref struct MessageAppender(
             priority,
             record
         );
+    }
+
+    private EventRecord CarryPayload(Message message, EventRecord record)
+    {
+        if (message.Options.Content is { } content)
+        {
+            commit.Carry(new(record.Stored!) { Content = content });
+            return record;
+        }
+
+        // Only a dead letter can be large despite an obstacle.
+        if (!message.IsLarge || PayloadLimits.Of(catalog).Obstacle is not null)
+        {
+            return record;
+        }
+
+        var isAccepted =
+            message.ForwardedFromMs is not null || (message.Error is not null && !origin.IsRoot);
+        return commit.Detach(record, isAccepted);
     }
 
     private bool IsFirst => commit.EventCount == 0 && commit.ConditionCount == 0;

@@ -4,6 +4,7 @@ using Waverless.Invocations;
 namespace Waverless.Events;
 
 /// <summary>Splits a batch that another node or partition must run. Batches cannot be sent.</summary>
+/// <remarks>An event with a large payload also runs alone, so that a batch needs little memory.</remarks>
 internal sealed class SplitStage(EventParts parts, IEventPlacer? placer) : RunStage
 {
     public override bool AppliesTo(in EventWork work) => work.Batch is not null;
@@ -14,6 +15,10 @@ internal sealed class SplitStage(EventParts parts, IEventPlacer? placer) : RunSt
         var events = work.Batch!.Pending;
         var mustSplit =
             placer?.MustRunRemotely(work.Function) == true
+            || (
+                events.Count > 1
+                && work.HasEvent(0, static (_, one) => one.Record.Stored is not null)
+            )
             || (
                 events.Count > 1
                 && MisplacedEvents.ArePossible(app)

@@ -22,7 +22,7 @@ internal static class FailureMessage
     {
         var payload =
             letter.Record.Kind == EventKind.Message ? letter.Record.Body : letter.Record.Payload;
-        var isOmitted = payload.Length > PayloadBytesMax;
+        var isOmitted = payload.Length > PayloadBytesMax || letter.Record.Stored is not null;
         var record = letter.Record with { Payload = isOmitted ? default : payload };
         var into = new ArrayBufferWriter<byte>(1024);
         using (var json = new Utf8JsonWriter(into))

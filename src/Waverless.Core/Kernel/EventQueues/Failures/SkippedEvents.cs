@@ -36,13 +36,25 @@ internal static class SkippedEvents
         {
             Once = new(skipped.Key.ToArray(), skipped.DeadlineMs, skipped.Fingerprint.ToArray()),
         };
-        parts.Tasks.Start(() =>
-            parts.Records.ReadLoop(partition, () => parts.IsLocal(partition)).RetryAsync(CheckAsync)
-        );
+        var sweeper = record.Stored is null ? null : parts.Catalog.Plugins.Find<PayloadSweeper>();
+        sweeper?.Hold(partition, record.Stored!.Key);
+        parts.Tasks.Start(async () =>
+        {
+            try
+            {
+                await parts
+                    .Records.ReadLoop(partition, () => parts.IsLocal(partition))
+                    .RetryAsync(CheckAsync);
+            }
+            finally
+            {
+                sweeper?.Release(partition, record.Stored!.Key);
+            }
+        });
 
         async Task CheckAsync()
         {
-            if (await KeepAsync(parts, partition, [(target, record)]) is { } failure)
+            if (await KeepAsync(parts, partition, [(target, record)], partition) is { } failure)
             {
                 throw new StorageException(StorageError.Unavailable, failure);
             }
@@ -53,7 +65,8 @@ internal static class SkippedEvents
     public static async ValueTask<string?> KeepAsync(
         EventParts parts,
         PartitionId partition,
-        List<(OutboxTarget Target, EventRecord Record)> events
+        List<(OutboxTarget Target, EventRecord Record)> events,
+        PartitionId sender
     )
     {
         var reader = new RecordReader(parts.Engine, partition);
@@ -71,6 +84,7 @@ internal static class SkippedEvents
                 )
                 {
                     commit ??= new Commit { MayUseReserve = true };
+                    commit.CopyPayload(record, sender);
                     AddLetter(commit, target, record, parts.NowMs);
                 }
             }

@@ -59,7 +59,11 @@ internal sealed class EventRecords(
         commit.Stamp(default, tasks.NowMs, catalog.Current.Version);
         try
         {
-            var result = await engine.CommitAsync(partition, commit, CancellationToken.None);
+            var result = await (
+                commit.Payloads is null
+                    ? engine.CommitAsync(partition, commit, CancellationToken.None)
+                    : CommitWithPayloadsAsync(partition, commit)
+            );
 
             // A failed condition means that the update is no longer needed.
             if (
@@ -132,6 +136,16 @@ internal sealed class EventRecords(
             tasks.Recheck(() => HasUnreadableAsync(lane));
         }
     }
+
+    private ValueTask<CommitResult> CommitWithPayloadsAsync(PartitionId partition, Commit commit) =>
+        catalog
+            .Plugins.Find<PayloadStore>()!
+            .CommitAsync(
+                partition,
+                commit,
+                () => engine.CommitAsync(partition, commit, CancellationToken.None),
+                CancellationToken.None
+            );
 
     private void Show(UnreadableLane lane, EventPosition position) =>
         tasks.Health.GiveUp(

@@ -444,7 +444,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             }
 
             offered.Add(item.Position);
-            if (accept.EncodedBytes < CommitBytesMax)
+            if (accept.EncodedBytes < CommitBytesMax && accept.Payloads is null)
             {
                 continue;
             }
@@ -484,7 +484,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             parts.Order.Delivered(source, target, offered);
             if (
                 keyed is not null
-                && await SkippedEvents.KeepAsync(parts, target, keyed) is { } failure
+                && await SkippedEvents.KeepAsync(parts, target, keyed, source) is { } failure
             )
             {
                 parts.Tasks.Health.Fail(QueueWork.Outbox, source, failure);
@@ -514,6 +514,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             Source = record.Source ?? new EventId(source, position.Revision, position.Ordinal),
             KeyRevision = record.KeyRevision == 0 ? position.Revision : record.KeyRevision,
         };
+        accept.CopyPayload(record, source);
         accept.Accept(
             source,
             position.Revision,

@@ -80,6 +80,9 @@ internal sealed class EventBatch
     /// <summary>Called once, when the next event begins. Null for no action.</summary>
     public Action<EventBatch>? BeforeNext { get; set; }
 
+    /// <summary>Replaces the record that the function's code sees of the only event.</summary>
+    public void Present(EventRecord record) => _events[0] = new(record, _events[0].Id, this);
+
     /// <summary>Resets all outcomes before the function runs again.</summary>
     public void Restart()
     {

@@ -1,7 +1,9 @@
 using System.Buffers;
+using System.IO.Pipelines;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Kv;
 
 namespace Waverless.Invocations;
 
@@ -103,6 +105,11 @@ internal static class RequestInput
     /// </summary>
     public static Payload PayloadOf(Invocation call)
     {
+        if (OpenStored(call) is { } stored)
+        {
+            return Payload.From(PipeReader.Create(stored));
+        }
+
         var hasArguments = HasArguments(call);
         var flags = call.Event?.Flags ?? EventFlags.None;
         if (!hasArguments && (flags & (EventFlags.Query | EventFlags.Values)) == 0)
@@ -116,6 +123,12 @@ internal static class RequestInput
             : input;
         return Payload.From(body, hasArguments ? null : call.Payload.ContentType);
     }
+
+    /// <summary>Returns a new stream if the payload is a blob that was not loaded. Otherwise null.</summary>
+    public static Stream? OpenStored(Invocation call) =>
+        call is { StoredInput: { } blob, Event.Stored.IsAttachment: false }
+            ? new BlobStream(blob, leavesOpen: true)
+            : null;
 
     /// <summary>
     /// Returns the payload of a call, or an empty payload in place of an HTTP body that the function

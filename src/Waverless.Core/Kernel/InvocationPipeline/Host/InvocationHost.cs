@@ -5,6 +5,7 @@ using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.History;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Locks;
 using Waverless.Permissions;
 
@@ -514,6 +515,7 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     {
         EndComputing();
         run.Find<InvocationBlobs>()?.Close();
+        run.Find<SentStreams>()?.Dispose();
         run.Dispose();
     }
 

@@ -12,6 +12,30 @@ internal readonly struct InvocationWrites(InvocationRun run)
     public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(batch);
+        return SentStreams.AreIn(batch)
+            ? CommitStreamAsync(batch, ct)
+            : CommitReceivedAsync(batch, ct);
+    }
+
+    /// <summary>Reads the stream of a message, and keeps the bytes until the run has ended.</summary>
+    public ValueTask ReceiveAsync(Message message, CancellationToken ct) =>
+        message.Options.Content is null
+            ? default
+            : (run.Find<SentStreams>() ?? run.Attach(new SentStreams())).ReceiveAsync(
+                run.Catalog,
+                run.Function.Address.App,
+                message,
+                ct
+            );
+
+    private async ValueTask<CommitResult> CommitStreamAsync(KvBatch batch, CancellationToken ct)
+    {
+        await ReceiveAsync(batch.Messages[0], ct);
+        return await CommitReceivedAsync(batch, ct);
+    }
+
+    private ValueTask<CommitResult> CommitReceivedAsync(KvBatch batch, CancellationToken ct)
+    {
         batch.SubmitBlobs();
         run.CheckLoops?.Invoke(batch);
         batch = run.ToStored(batch);

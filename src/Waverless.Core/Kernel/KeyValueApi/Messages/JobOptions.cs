@@ -38,7 +38,7 @@ public sealed record JobOptions
     /// </summary>
     /// <remarks>
     /// <para>
-    /// The commit that ends the job enqueues the continuation, whose payload has at most 1 MiB. A function
+    /// The commit that ends the job enqueues the continuation, whose payload has at most 8 MiB. A function
     /// that enqueues the job also declares the continuation with <c>[Sends]</c>. A workflow cannot be a job
     /// or a continuation, and a waiting job fails if its function becomes a workflow.
     /// </para>
@@ -121,6 +121,9 @@ public sealed record JobOptions
     /// <summary>The value in the payload, until its types have been added for a script.</summary>
     internal TypedValue? Source { get; init; }
 
+    /// <inheritdoc cref="MessageOptions.Content"/>
+    internal PayloadContent? Content { get; init; }
+
     /// <inheritdoc cref="MessageOptions.Headers"/>
     public IReadOnlyDictionary<string, string> Headers
     {
@@ -161,6 +164,7 @@ public sealed record JobOptions
             PartitionKey = PartitionKey,
             IsJson = IsJson,
             Source = Source,
+            Content = Content,
             Baggage = Baggage,
         };
 }

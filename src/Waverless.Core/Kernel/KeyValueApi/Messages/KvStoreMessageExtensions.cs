@@ -36,6 +36,38 @@ public static class KvStoreMessageExtensions
         return store.CommitAsync(batch.Enqueue(function, payload.Span, chosen), ct);
     }
 
+    /// <summary>Enqueues a message whose payload is the content of a stream.</summary>
+    /// <remarks>
+    /// The call reads the stream to its end, and leaves it open. Content above 1 MiB is stored as an object,
+    /// up to the function's limit for bodies. A function with a <see cref="Stream"/> parameter reads it piece
+    /// by piece.
+    /// </remarks>
+    /// <param name="store">The store of the sender's app.</param>
+    /// <param name="function">Address as <c>app/function</c>, or a function of the same app.</param>
+    /// <param name="content">Payload of the message.</param>
+    /// <param name="options">Delay, priority and keys of the message. Null for the defaults.</param>
+    /// <param name="ct">Cancels the call if the commit has not started yet.</param>
+    /// <exception cref="ArgumentException">The address, a key or the delay is invalid.</exception>
+    /// <exception cref="KvWriteException">The message was rejected.</exception>
+    public static async ValueTask<CommitResult> EnqueueStreamAsync(
+        this IKvStore store,
+        string function,
+        Stream content,
+        MessageOptions? options = null,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        ArgumentNullException.ThrowIfNull(content);
+        var (bytes, large) = await PayloadContent.BeginAsync(
+            content,
+            MessageLimits.PayloadBytesMax,
+            ct
+        );
+        var chosen = (options ?? MessageOptions.Default) with { Content = large };
+        return await store.EnqueueAsync(function, bytes, chosen, ct);
+    }
+
     /// <summary>Enqueues a text message for a function. The text is encoded as UTF-8.</summary>
     /// <param name="store">Store of the sender's app.</param>
     /// <param name="function">

@@ -94,9 +94,20 @@ public sealed record EventRecord
         TenantKeys.Local(Key, Context.Baggage.Tenant ?? PartitionKey);
 
     /// <summary>
-    /// The payload of a message, or the captured value of a key event.
+    /// The payload of a message, or the captured value of a key event. Lacks the
+    /// <see cref="ObjectBytes"/> of a large message.
     /// </summary>
     public ReadOnlyMemory<byte> Payload { get; init; }
+
+    /// <summary>Number of bytes of the message that are stored as an object. 0 for most events.</summary>
+    public long ObjectBytes => Stored?.Length ?? 0;
+
+    /// <summary>The part of a large message that is not in <see cref="Payload"/>. Otherwise null.</summary>
+    internal PayloadRef? Stored
+    {
+        get => _rare.Stored;
+        init => _rare = value == Stored ? _rare : _rare with { Stored = value };
+    }
 
     /// <summary>
     /// Ordering key of a message or timer event. Events of one function with the same ordering key
@@ -217,9 +228,10 @@ public sealed record EventRecord
         ImmutableArray<EventError> Errors,
         string? StackTrace,
         uint Node,
-        string? StartedBy
+        string? StartedBy,
+        PayloadRef? Stored
     )
     {
-        public static readonly Rare None = new(null, 0, null, null, [], null, 0, null);
+        public static readonly Rare None = new(null, 0, null, null, [], null, 0, null, null);
     }
 }

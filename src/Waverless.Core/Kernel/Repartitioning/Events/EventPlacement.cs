@@ -36,6 +36,40 @@ internal static class EventPlacement
             );
         }
 
+        var site = new EventSite(app, to, engine, at, function);
+        return HasKeyInBlob(target, record)
+            ? OfLargeAsync(site, target!, record)
+            : OfMessageAsync(site, target, record);
+    }
+
+    /// <summary>Returns whether only the whole payload of a large message can decide its key.</summary>
+    private static bool HasKeyInBlob(DeployedFunction? target, EventRecord record) =>
+        record.Stored is { IsAttachment: false }
+        && target is { App.Manifest.IsKeyed: true }
+        && (
+            WorkKeys.PredatesKeys(target.App.Partitions, record.CreatedMs)
+            || WorkKeys.PredatesKeyChange(target.App, record.CreatedMs)
+            || (record.PartitionKey is null && target.Manifest.PartitionBy is not null)
+        );
+
+    private static async ValueTask<(int Partition, EventRecord Record)> OfLargeAsync(
+        EventSite site,
+        DeployedFunction target,
+        EventRecord record
+    )
+    {
+        var payloads = site.App.Plugins.Find<PayloadStore>()!;
+        var key = await payloads.InspectAsync(site.At, record, whole => WorkKeys.Of(target, whole));
+        return await OfMessageAsync(site, target, record.WithPartitionKey(key));
+    }
+
+    private static ValueTask<(int Partition, EventRecord Record)> OfMessageAsync(
+        EventSite site,
+        DeployedFunction? target,
+        EventRecord record
+    )
+    {
+        var app = site.App;
         var isEarlier =
             target is not null
             && app.Manifest.IsKeyed
@@ -45,7 +79,6 @@ internal static class EventPlacement
             record = record.WithPartitionKey(WorkKeys.Of(target, record));
         }
 
-        var site = new EventSite(app, to, engine, at, function);
         if (
             isEarlier
             && record.PartitionKey is null

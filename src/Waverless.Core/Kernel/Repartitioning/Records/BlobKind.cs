@@ -3,11 +3,14 @@ using Waverless.Kv;
 namespace Waverless.Repartitioning;
 
 /// <summary>The records of a blob, which follow the data key in its owner record.</summary>
+/// <remarks>The blob of a large payload belongs to events, which take a copy along.</remarks>
 internal sealed class BlobKind() : RecordKind("blob/", RecordExport.None, null), IMovableKind
 {
     public override RecordClaim ClaimOf(RecordOwner owner, KvEntry record) =>
         new(
-            BlobKeys.KindOf(record.Key.Span) == BlobRecord.Owner && owner.OwnsKey(record.Value.Span)
+            BlobKeys.KindOf(record.Key.Span) == BlobRecord.Owner
+                && owner.OwnsKey(record.Value.Span)
+                && !PayloadKeys.IsOwner(record.Value.Span)
         );
 
     public override bool Erase(Commit commit, ReadOnlySpan<byte> key)
@@ -46,7 +49,9 @@ internal sealed class BlobKind() : RecordKind("blob/", RecordExport.None, null),
         return
         [
             placement.To(
-                owner is { } found ? placement.PartitionOf(found.Value.Span) : placement.At,
+                owner is { } found && !PayloadKeys.IsOwner(found.Value.Span)
+                    ? placement.PartitionOf(found.Value.Span)
+                    : placement.At,
                 key,
                 entry
             ),

@@ -23,6 +23,7 @@ internal static class KernelKinds
             new UnownedKind("layout/"),
             new UnownedKind("limit-holds"),
             new UnownedKind("move/"),
+            new UnownedKind(PayloadKeys.Prefix),
             new UnownedKind("replay-check/"),
             new UnownedKind(RunMarksRecord.Key),
             new UnownedKind("triggers/"),

@@ -72,6 +72,9 @@ internal sealed class BlobCollector : IDisposable
     /// </summary>
     public BlobLeases? Leases { get; }
 
+    /// <summary>Called when a check finds the blob of a large payload in use.</summary>
+    public Action<PartitionId>? PayloadFound { get; set; }
+
     /// <summary>Protects a new blob from deletion until <see cref="EndWrite"/> is called.</summary>
     public void BeginWrite(PartitionId partition, KvKey key, KvKey blob)
     {
@@ -157,17 +160,21 @@ internal sealed class BlobCollector : IDisposable
     /// or a lease. Another node may own the partition.
     /// </summary>
     /// <exception cref="StorageException">The partition is unavailable.</exception>
-    public async Task EraseAsync(PartitionId partition, KvKey key, ulong until)
+    public Task EraseAsync(PartitionId partition, KvKey key, ulong until) =>
+        EraseAsync(partition, owner => owner.Number <= until && new KvKey(owner.Value) == key);
+
+    /// <summary>Like the other overload, for the blobs whose owner records meet a condition.</summary>
+    public async Task EraseAsync(PartitionId partition, Func<KvEntry, bool> isErased)
     {
         await foreach (var owner in EntriesAsync(partition, BlobKeys.Owners(), endsAtStop: false))
         {
-            var isDone = owner.Number > until || !owner.Value.Span.SequenceEqual(key.Span);
+            var isDone = !isErased(owner);
             while (!isDone)
             {
                 isDone = await MarkIfOrphanAsync(
                     partition,
                     BlobKeys.IdOf(owner.Key.Span),
-                    key,
+                    new KvKey(owner.Value),
                     mayBeWritten: false
                 );
             }
@@ -350,10 +357,22 @@ internal sealed class BlobCollector : IDisposable
     )
     {
         var into = new ArrayBufferWriter<byte>();
-        var read = await _engine.GetAsync(partition, key, default, into, CancellationToken.None);
+        var (area, place) = PayloadKeys.Locate(key);
+        var read = await _engine.GetAsync(
+            partition,
+            place,
+            new(0, area),
+            into,
+            CancellationToken.None
+        );
         if (read.Found && BlobDescriptor.RefersTo(into.WrittenSpan, id))
         {
             Owners.Track(partition, key, id);
+            if (area == KeyArea.System && _isLocal(partition))
+            {
+                PayloadFound?.Invoke(partition);
+            }
+
             return true;
         }
 
@@ -371,11 +390,11 @@ internal sealed class BlobCollector : IDisposable
 
         if (read.Found)
         {
-            commit.RequireRevision(key.Span, read.Number);
+            commit.RequireRevision(place.Span, read.Number, area);
         }
         else
         {
-            commit.RequireAbsent(key.Span);
+            commit.RequireAbsent(place.Span, area);
         }
 
         commit.Delete(BlobKeys.Owner(id.Span), KeyArea.System);

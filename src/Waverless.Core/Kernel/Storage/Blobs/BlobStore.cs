@@ -63,7 +63,8 @@ internal sealed class BlobStore(
         try
         {
             var into = new ArrayBufferWriter<byte>();
-            var read = await snapshot.GetAsync(key, KeyArea.Data, into, ct);
+            var (area, place) = PayloadKeys.Locate(key);
+            var read = await snapshot.GetAsync(place, area, into, ct);
             if (!read.Found)
             {
                 snapshot.Dispose();

@@ -3,8 +3,8 @@ using Waverless.Concurrency;
 
 namespace Waverless.Kv;
 
-/// <summary>The content of a blob as a read-only stream. Disposes its reader.</summary>
-internal sealed class BlobStream(KvBlobReader reader) : Stream
+/// <summary>The content of a blob as a read-only stream. By default, disposes its reader.</summary>
+internal sealed class BlobStream(KvBlobReader reader, bool leavesOpen = false) : Stream
 {
     private long _position;
     private bool _isDisposed;
@@ -102,7 +102,11 @@ internal sealed class BlobStream(KvBlobReader reader) : Stream
     protected override void Dispose(bool disposing)
     {
         _isDisposed = true;
-        reader.Dispose();
+        if (!leavesOpen)
+        {
+            reader.Dispose();
+        }
+
         base.Dispose(disposing);
     }
 

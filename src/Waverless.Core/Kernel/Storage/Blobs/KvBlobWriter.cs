@@ -81,6 +81,9 @@ public sealed class KvBlobWriter : IAsyncDisposable
         set => field = BlobHeaders.Check(value, nameof(FileName));
     }
 
+    /// <inheritdoc cref="Commit.IgnoresQuota"/>
+    internal bool IgnoresQuota { get; set; }
+
     /// <summary>The key of a blob that was written, and neither set nor given up. Otherwise null.</summary>
     internal KvKey? UnsetKey =>
         !_isGivenUp && (_blob is { } blob ? !blob.WasSubmitted : Length > 0)
@@ -282,6 +285,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
     private Commit NewOwnedCommit(byte[]? memory = null)
     {
         var commit = memory is null ? new Commit() : new Commit(memory);
+        commit.IgnoresQuota = IgnoresQuota;
         if (_hasOwner)
         {
             // Make the commit fail if the blob was deleted in the meantime, because its earlier

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Runtime.InteropServices;
 using Waverless.Events;
 
 namespace Waverless.Kv;
@@ -169,6 +170,12 @@ public sealed class Commit
 
     internal ref CommitBuffer Buffer => ref _buffer;
 
+    /// <summary>The large payloads of the commit's events. Null if there are none. Not encoded.</summary>
+    internal List<CarriedPayload>? Payloads { get; private set; }
+
+    /// <summary>Whether no storage quota applies to the commit. Not encoded.</summary>
+    internal bool IgnoresQuota { get; set; }
+
     /// <summary>Returns a reader for the operations.</summary>
     public CommitReader Read() => new(Encoded[HeaderBytes..]);
 
@@ -192,6 +199,8 @@ public sealed class Commit
         (Ownership, Transaction, Early, GuestThreads) = (null, null, null, null);
         (Basis, OnApplied, MovableFunction, OpenSends) = (null, null, null, null);
         Generation = WriterGeneration = 0;
+        Payloads = null;
+        IgnoresQuota = false;
         IsRoot = FollowsEvent = MayUseReserve = MayBlock = IsAwaited = SharesSync = false;
     }
 
@@ -216,6 +225,11 @@ public sealed class Commit
     public void Append(Commit other)
     {
         ArgumentNullException.ThrowIfNull(other);
+        foreach (var payload in CollectionsMarshal.AsSpan(other.Payloads))
+        {
+            (Payloads ??= []).Add(payload with { After = OperationCount + payload.After });
+        }
+
         _buffer.Append(other._buffer);
         Ownership ??= other.Ownership;
         MayUseReserve |= other.MayUseReserve;
@@ -480,7 +494,19 @@ public sealed class Commit
     internal CommitMark Mark() => _buffer.Mark;
 
     /// <summary>Removes all operations that were added after the mark.</summary>
-    internal void ResetTo(CommitMark mark) => _buffer.ResetTo(mark);
+    internal void ResetTo(CommitMark mark)
+    {
+        _buffer.ResetTo(mark);
+        while (Payloads is [.., var last] && last.After >= mark.Operations)
+        {
+            Payloads.RemoveAt(Payloads.Count - 1);
+            Payloads = Payloads.Count == 0 ? null : Payloads;
+        }
+    }
+
+    /// <summary>Adds the payload of the event that is added next.</summary>
+    internal void Carry(CarriedPayload payload) =>
+        (Payloads ??= []).Add(payload with { After = OperationCount });
 
     private void PutExpiring(
         CommitTag tag,

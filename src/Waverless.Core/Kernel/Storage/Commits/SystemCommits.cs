@@ -75,6 +75,11 @@ internal sealed class SystemCommits(
         bool isFromFunction
     )
     {
+        if (commit.IgnoresQuota)
+        {
+            return null;
+        }
+
         if (
             Quotas is not null
             && snapshot.Apps.TryGetValue(app, out var deployed)

@@ -36,6 +36,13 @@ internal sealed record Message(
         init => _rare = value == KeyTenant ? _rare : _rare with { KeyTenant = value };
     }
 
+    /// <summary>Whether the payload is too large for the record of its event.</summary>
+    public bool IsLarge => Payload.Length > MessageLimits.PayloadBytesMax;
+
+    /// <summary>The bytes by which an idempotency key compares messages.</summary>
+    public ReadOnlyMemory<byte> Identity =>
+        Options.Content is { } content ? (byte[])[.. content.Hash, .. Payload.Span] : Payload;
+
     /// <summary>Flags that the platform sets on the event.</summary>
     public EventFlags Flags { get; init; }
 

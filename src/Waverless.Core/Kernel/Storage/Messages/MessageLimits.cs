@@ -4,9 +4,13 @@ namespace Waverless.Kv;
 public static class MessageLimits
 {
     /// <summary>
-    /// Maximum length of a payload in bytes. The target function's <c>limits: body</c> setting also
-    /// applies.
+    /// Maximum length in bytes of a payload that is stored in its message. A larger payload is stored as
+    /// an object, up to the target function's <c>limits: body</c> setting.
     /// </summary>
+    /// <remarks>
+    /// A custom storage engine refuses a larger payload. So does a cluster while one of its hosts has
+    /// release 1.4.0.
+    /// </remarks>
     public const int PayloadBytesMax = 1024 * 1024;
 
     /// <summary>

@@ -163,6 +163,9 @@ public sealed record MessageOptions
     /// <summary>The value in the payload, until its types have been added for a script.</summary>
     internal TypedValue? Source { get; init; }
 
+    /// <summary>The stream that follows or accompanies the payload. Null if there is none.</summary>
+    internal PayloadContent? Content { get; init; }
+
     /// <summary>
     /// Due time in Unix milliseconds, which replaces the end of <see cref="Delay"/>. That delay is then a
     /// positive estimate. Zero if the delay decides.

@@ -36,10 +36,48 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
         }
 
         return Of(catalog, sender, target, message.Payload.Length, message.IsUndeclared)
+            ?? ValidateStream(catalog, target, message)
             ?? (message.Options.IsMerged ? ValidateMerged(catalog, target) : null)
             ?? ValidateKey(catalog, sender, target, message)
             ?? ValidateValue(catalog, target, message);
     }
+
+    private static MessageRejection? ValidateStream(
+        CatalogSnapshot catalog,
+        FunctionAddress target,
+        Message message
+    )
+    {
+        if (
+            message.Options.Content is not { } content
+            || !catalog.TryFind(target.App, target.Function, out var found)
+        )
+        {
+            return null;
+        }
+
+        var limits = PayloadLimits.Of(catalog);
+        var reason = content switch
+        {
+            _ when limits.Obstacle is { } obstacle => $"cannot be stored, because {obstacle}.",
+            _ when content.Length > limits.For(found) =>
+                $"has more than {limits.For(found)} bytes. {limits.Explain(found)}",
+            _ when message.IsLarge =>
+                $"comes with more than {MessageLimits.PayloadBytesMax} bytes of other arguments.",
+            { IsReceived: false } => "cannot be sent from here. Send its bytes.",
+            { IsAttachment: false } when IsRoutedByPayload(found) =>
+                $"has more than {MessageLimits.PayloadBytesMax} bytes, and the payload selects a "
+                    + "workflow's input or a partition. Send its bytes.",
+            _ => null,
+        };
+        return reason is null
+            ? null
+            : new(InvocationStatus.TooLarge, $"The stream for '{target}' {reason}");
+    }
+
+    private static bool IsRoutedByPayload(DeployedFunction function) =>
+        function.Manifest.Traits.HasReceivers
+        || function.Manifest.PartitionBy?.ReadsPayload == true;
 
     private static MessageRejection? ValidateValue(
         CatalogSnapshot catalog,
@@ -131,7 +169,7 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
                     InvocationStatus.PermissionDenied,
                     $"Function '{target}' accepts neither calls nor messages, so workflows cannot call it."
                 )
-                : ValidateSize(found, target, payloadBytes);
+                : ValidateSize(catalog, found, target, payloadBytes);
         }
 
         if (
@@ -155,7 +193,7 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
             );
         }
 
-        return ValidateSize(found, target, payloadBytes);
+        return ValidateSize(catalog, found, target, payloadBytes);
     }
 
     private static MessageRejection Undeclared(DeployedFunction sender, FunctionAddress target) =>
@@ -166,17 +204,24 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
         );
 
     private static MessageRejection? ValidateSize(
+        CatalogSnapshot catalog,
         DeployedFunction found,
         FunctionAddress target,
         int payloadBytes
     )
     {
-        var bytesMax = Math.Min(MessageLimits.PayloadBytesMax, found.Manifest.Limits.Body);
+        if (payloadBytes <= Math.Min(MessageLimits.PayloadBytesMax, found.Manifest.Limits.Body))
+        {
+            return null;
+        }
+
+        var limits = PayloadLimits.Of(catalog);
+        var bytesMax = limits.For(found);
         return payloadBytes > bytesMax
             ? new MessageRejection(
                 InvocationStatus.TooLarge,
                 $"A message for '{target}' has {payloadBytes} bytes; expected at most "
-                    + $"{bytesMax}."
+                    + $"{bytesMax}. {limits.Explain(found)}"
             )
             : null;
     }

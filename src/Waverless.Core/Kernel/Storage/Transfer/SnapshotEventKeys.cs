@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Text;
 using Waverless.Events;
 
@@ -13,4 +14,11 @@ internal static class SnapshotEventKeys
         var rest = key.Span[Prefix.Length..];
         return new(Encoding.UTF8.GetString(rest.Slice(2, rest[1])), (EventState)rest[0]);
     }
+
+    /// <summary>Returns the revision and the ordinal of an event, with which its key ends.</summary>
+    public static (ulong Revision, int Ordinal) PlaceOf(KvKey key) =>
+        (
+            BinaryPrimitives.ReadUInt64BigEndian(key.Span[^(sizeof(ulong) + sizeof(int))..]),
+            BinaryPrimitives.ReadInt32BigEndian(key.Span[^sizeof(int)..])
+        );
 }

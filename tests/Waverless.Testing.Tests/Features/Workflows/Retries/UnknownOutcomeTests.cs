@@ -99,7 +99,7 @@ public sealed class UnknownOutcomeTests : IAsyncDisposable
     [Fact]
     public async Task A_step_whose_result_cannot_be_stored_is_undone()
     {
-        var result = new string('x', 1024 * 1024);
+        var result = new string('x', 8 << 20);
 
         await BeginAsync(flow =>
             flow.Compensable(

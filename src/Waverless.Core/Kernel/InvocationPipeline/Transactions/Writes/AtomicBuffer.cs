@@ -122,7 +122,20 @@ internal sealed class AtomicBuffer(Invocation call, bool numbersWrites)
     /// <summary>Returns the memory that a batch occupies until its commit has ended.</summary>
     public static long MemoryOf(Commit batch, IReadOnlyList<Message> messages) =>
         (Copies * (batch.EncodedBytes - Commit.HeaderBytes + BytesOf(messages)))
-        + ((long)EntryBytes * (batch.OperationCount + messages.Count));
+        + ((long)EntryBytes * (batch.OperationCount + messages.Count))
+        + LargeBytesOf(messages);
+
+    /// <summary>Returns the size of the payloads that the commit only refers to.</summary>
+    private static long LargeBytesOf(IReadOnlyList<Message> messages)
+    {
+        var bytes = 0L;
+        for (var at = 0; at < messages.Count; at++)
+        {
+            bytes += messages[at].IsLarge ? messages[at].Payload.Length : 0;
+        }
+
+        return bytes;
+    }
 
     private static long BytesOf(IReadOnlyList<Message> messages)
     {
@@ -131,7 +144,7 @@ internal sealed class AtomicBuffer(Invocation call, bool numbersWrites)
         {
             bytes +=
                 MessageBytes
-                + messages[at].Payload.Length
+                + (messages[at].IsLarge ? 0 : messages[at].Payload.Length)
                 + messages[at].Options.Baggage.MemoryBytes;
         }
 

@@ -24,7 +24,11 @@ internal static class EventFields
 
     private const int StartedBy = 22;
 
-    private const int Required = (1 << PartitionKey) | (1 << Debounce) | (1 << Node);
+    /// <summary>A <see cref="PayloadRef"/>.</summary>
+    private const int Stored = 23;
+
+    private const int Required =
+        (1 << PartitionKey) | (1 << Debounce) | (1 << Node) | (1 << Stored);
 
     /// <summary>Writes the fields, and returns their length. An empty span only measures them.</summary>
     public static int Write(Span<byte> to, EventRecord record)
@@ -57,6 +61,11 @@ internal static class EventFields
         }
 
         fields.Write(StartedBy, record.StartedBy);
+        if (record.Stored is { } stored)
+        {
+            fields.Write(Stored, stored.Encode());
+        }
+
         ContextCodec.Write(ref fields, record.Context);
         return fields.Length;
     }
@@ -102,7 +111,10 @@ internal static class EventFields
                 case StartedBy:
                     frame.StartedBy = fields.Text;
                     break;
-                case Debounce or Node:
+                case Stored when PayloadRef.Decode(value) is { } stored:
+                    frame.Stored = stored;
+                    break;
+                case Debounce or Node or Stored:
                     return false;
             }
         }
@@ -123,4 +135,5 @@ internal struct EventFrame
     public EventTiming? Timing;
     public uint Node;
     public string? StartedBy;
+    public PayloadRef? Stored;
 }

@@ -153,6 +153,7 @@ internal static class EventRecordCodec
                 Timing = frame.Timing,
                 Node = frame.Node,
                 StartedBy = frame.StartedBy,
+                Stored = frame.Stored,
                 Errors = errors,
                 StackTrace = stackTrace,
             };
@@ -171,7 +172,7 @@ internal static class EventRecordCodec
     }
 
     private static bool HasFields(EventRecord record) =>
-        record is not { PartitionKey: null, Timing: null, StartedBy: null, Node: 0 }
+        record is not { PartitionKey: null, Timing: null, StartedBy: null, Node: 0, Stored: null }
         || record.Context is not { HasFlow: false, TraceState: null, Baggage.IsEmpty: true };
 
     private static int Measure(EventRecord record)
