@@ -1,4 +1,5 @@
 using System.Data;
+using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Sylvan.Data.Csv;
 using Waverless.Apps;
@@ -28,6 +29,27 @@ public sealed class MapReduceGuide
         var lines = await store.GetTextAsync(run.OutputOf("whale"), ct);
 
         Assert.Equal("the\t3\n\"end\"\t1\n", lines);
+    }
+
+    [Fact]
+    public async Task The_sum_by_customer_reads_quoted_fields_in_several_parts()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        await using var host = await WaverlessTestHost.StartAsync(
+            waverless => waverless.AddSalesFunctions(),
+            ct
+        );
+        var runs = host.Services.GetRequiredService<ISplitRuns>();
+        var row = $"\"{new string('\n', 1_000)}\",\"Ames, \"\"Bo\"\"\",2\r\n";
+        var csv = $"\uFEFFnote,customer,cents\r\n{string.Concat(Enumerable.Repeat(row, 1_500))}";
+        using var input = new MemoryStream(Encoding.UTF8.GetBytes(csv));
+
+        await runs.StartAsync("sales/map", input, name: "may", ct);
+        var run = await runs.WaitAsync("sales/map", "may", ct);
+
+        Assert.Equal(2, run.Stages[0].Total);
+        var lines = await host.Store("sales").GetTextAsync(run.OutputOf("Ames, \"Bo\""), ct);
+        Assert.Equal("Ames, \"Bo\"\t3000\n", lines);
     }
 }
 
@@ -61,7 +83,7 @@ public static class TopFunctions
 [Functions("sales")]
 public static class SalesFunctions
 {
-    [HttpTrigger(HttpVerb.Post), Split, Combine(nameof(Add))]
+    [HttpTrigger(HttpVerb.Post), Split(ContentType = "text/csv"), Combine(nameof(Add))]
     public static IEnumerable<(string, long)> Map(Stream part)
     {
         using var rows = CsvDataReader.Create(new StreamReader(part));

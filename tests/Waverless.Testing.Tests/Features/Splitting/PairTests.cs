@@ -115,6 +115,29 @@ public sealed class PairTests
     }
 
     [Fact]
+    public async Task A_record_of_CSV_is_one_line_and_a_map_of_lines_gets_further_parameters()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless
+                .AddFunction(
+                    "a/map",
+                    [Split(ContentType = "text/csv")]
+                    (string run, IEnumerable<string> lines) =>
+                        lines.Select(line => (run, line.Length))
+                )
+                .AddFunction(
+                    "a/reduce",
+                    (string share) => share,
+                    f => f.GathersFrom("map", shares: 1, Output)
+                )
+        );
+
+        var (_, lines) = await RunAsync(host, "a/map", "a,b\r\n\"1\n2\",3");
+
+        Assert.Equal(["r\t3", "r\t7"], lines);
+    }
+
+    [Fact]
     public async Task A_dictionary_in_the_order_of_hashes_is_sorted()
     {
         await using var host = await StartAsync(

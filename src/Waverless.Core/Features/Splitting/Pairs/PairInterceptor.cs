@@ -24,7 +24,11 @@ internal sealed class PairInterceptor(IScratchFiles scratch) : IRunInterceptor
     {
         var call = rest.Run.Call;
         var app = rest.Run.Function.App.Manifest;
-        var next = StageRules.ReceiverOf(app.Functions, call.Function.Name);
+
+        // In a run that an earlier release has begun, all parts must pass their JSON on unchanged.
+        var next = rest.Run.Find<StageTask>() is { Format: RunFormat.Files }
+            ? StageRules.ReceiverOf(app.Functions, call.Function.Name)
+            : null;
         if (app.IsManaged)
         {
             return InvokeManagedAsync(rest, next, ct);
@@ -36,8 +40,10 @@ internal sealed class PairInterceptor(IScratchFiles scratch) : IRunInterceptor
     }
 
     private static bool IsJson(in InvocationResult result) =>
-        result
-            is { IsCompleted: true, HttpStatus: < 400, Body.IsEmpty: false, ContentType: { } type }
+        HasJsonType(result) && !result.Body.IsEmpty;
+
+    private static bool HasJsonType(in InvocationResult result) =>
+        result is { IsCompleted: true, HttpStatus: < 400, ContentType: { } type }
         && JsonSyntax.IsJsonType(type);
 
     /// <summary>Converts a JSON response to lines.</summary>
@@ -77,7 +83,7 @@ internal sealed class PairInterceptor(IScratchFiles scratch) : IRunInterceptor
     {
         using var scope = new PairScope(rest.Run, scratch);
         var result = await rest.InvokeAsync(ct);
-        return next is not null && rest.Run.Call.Event is not null && IsJson(result)
+        return next is not null && HasJsonType(result)
             ? throw PairLine.Refuse(
                 $"'{rest.Run.Call.Address}' returned JSON, which '{next.Name}' would receive as one text "
                     + "without keys. Return a dictionary, a sequence of (key, value) tuples, or lines."

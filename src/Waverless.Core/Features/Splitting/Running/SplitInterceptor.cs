@@ -81,6 +81,7 @@ internal sealed class SplitInterceptor(NodeSplitRuns runs) : IRunInterceptor
             );
         }
 
+        rest.Run.Attach(task);
         call.LoadedQuery = RunParameters.QueryOf(task);
         var stage = new StageInvocation(host, task, ct);
         if (await Wait(host, stage.LoadAsync()) is not { } input)

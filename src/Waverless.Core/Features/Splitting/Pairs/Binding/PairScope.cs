@@ -16,6 +16,7 @@ internal sealed class PairScope : IDisposable
         _run = run;
         Scratch = scratch;
         Ended = _ended.Token;
+        Part = run.Find<StageTask>()?.Part;
         run.Attach(this);
     }
 
@@ -24,6 +25,9 @@ internal sealed class PairScope : IDisposable
 
     /// <summary>Cancelled when the function has ended, or was abandoned.</summary>
     public CancellationToken Ended { get; }
+
+    /// <summary>The format of the input. Null for a share.</summary>
+    public PartPlace? Part { get; }
 
     public static PairScope Of(FunctionContext context) =>
         (context.Host as InvocationHost)?.Run.Find<PairScope>()

@@ -28,6 +28,26 @@ internal static class RecordLines
         }
     }
 
+    /// <summary>Returns the records of CSV, whose quoted fields can contain line ends.</summary>
+    /// <param name="text">A part, in which each record ends with a line feed.</param>
+    /// <param name="separator">The character between fields.</param>
+    /// <param name="ended">Cancelled when the bytes are no longer valid.</param>
+    public static IEnumerable<string> OfCsv(
+        ReadOnlyMemory<byte> text,
+        byte separator,
+        CancellationToken ended
+    )
+    {
+        for (var rest = text; !rest.IsEmpty; )
+        {
+            ended.ThrowIfCancellationRequested();
+            yield return Take(ref rest, LengthOfRecord(rest.Span, separator), skipped: 1);
+        }
+    }
+
+    private static int LengthOfRecord(ReadOnlySpan<byte> csv, byte separator) =>
+        new CsvScanner(csv, separator).FindFirstEnd() - 1;
+
     private static string TakeDelimited(
         ref ReadOnlyMemory<byte> rest,
         byte[] delimiter,

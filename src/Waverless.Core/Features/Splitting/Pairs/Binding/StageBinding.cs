@@ -65,7 +65,10 @@ public static class StageBinding
     {
         var bytes = await context.ReadBytesAsync();
         var text = bytes.IsSingleSegment ? bytes.First : bytes.ToArray();
-        return RecordLines.Of(text, context.Call.Function.Split, PairScope.Of(context).Ended);
+        var scope = PairScope.Of(context);
+        return scope.Part is { Format: InputFormat.Csv } csv
+            ? RecordLines.OfCsv(text, csv.Separator, scope.Ended)
+            : RecordLines.Of(text, context.Call.Function.Split, scope.Ended);
     }
 
     /// <summary>Reads the share, and returns each key with its values.</summary>
