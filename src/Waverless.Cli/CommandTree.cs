@@ -47,7 +47,7 @@ internal static class CommandTree
             TraceCommand.Create().WithTenant(),
             ReplayCommand.Create().WithTenant(),
             JobsCommand.Create().WithTenant(),
-            RunsCommand.Create(),
+            RunsCommand.Create().WithTenant(),
             WorkflowsCommand.Create().WithTenant(),
             SearchCommand.Create().WithTenant(),
             BulkCommand.Create().WithTenant(),

@@ -48,6 +48,11 @@ internal static class FunctionResponder
             Apply(head, context.Response);
         }
 
+        if (result.Head?.Content is { } content)
+        {
+            return StreamResponse.WriteAsync(context, content);
+        }
+
         var body = result.Body;
         var contentType = result.ContentType;
         if (context.FindFeature<CgiResponse>() is not null)

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net.Http.Headers;
 using System.Text;
 using Waverless.Cli.Commands;
 using Waverless.Cli.Nodes;
@@ -61,11 +60,7 @@ internal static class InvokeCommand
         using var body = await run.ReadInputAsync(run.GetOptional(Payload), ct);
         if (body is not null && run.Get(Type) is { } type)
         {
-            body.Headers.ContentType = MediaTypeHeaderValue.TryParse(type, out var media)
-                ? media
-                : throw ToolException.Usage(
-                    $"--type is '{type}'; expected a media type such as text/plain."
-                );
+            body.Headers.ContentType = InputOption.MediaTypeOf(type);
         }
 
         var response = await run.Node.PostAsync<InvokeResult>(

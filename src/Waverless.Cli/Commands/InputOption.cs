@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net.Http.Headers;
 using System.Text;
 
 namespace Waverless.Cli.Commands;
@@ -49,4 +50,12 @@ internal static class InputOption
         await input.CopyToAsync(bytes, ct);
         return new ByteArrayContent(bytes.ToArray());
     }
+
+    /// <summary>Parses the value of <c>--type</c>.</summary>
+    public static MediaTypeHeaderValue MediaTypeOf(string type) =>
+        MediaTypeHeaderValue.TryParse(type, out var media)
+            ? media
+            : throw ToolException.Usage(
+                $"--type is '{type}'; expected a media type such as text/plain."
+            );
 }

@@ -11,8 +11,6 @@ namespace Waverless.Cli.Maintenance;
 /// <summary><c>waverless export</c>, <c>waverless import</c> and <c>waverless tenant</c>.</summary>
 internal static class ExportCommands
 {
-    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
-
     private static readonly Option<string?> App = new("--app")
     {
         Description = "The whole app",
@@ -81,8 +79,7 @@ internal static class ExportCommands
                     : File.OpenRead(run.Terminal.PathOf(run.Get(file)));
                 using var content = new StreamContent(source);
                 var importing = run.Node.PostAsync<DataChangeResult>("import", query, content, ct);
-                await ShowAsync(
-                    run,
+                await run.ShowAsync(
                     importing,
                     () =>
                         source.CanSeek && source.Position < source.Length
@@ -132,7 +129,7 @@ internal static class ExportCommands
                         : throw ToolException.Usage(
                             $"The erasure of '{run.Get(id)}' cannot be undone. Add --yes."
                         );
-                    await ShowAsync(run, erasing, () => "Erasing");
+                    await run.ShowAsync(erasing, () => "Erasing");
                     Print(run, "Erased", await erasing);
                     run.Output.Note(
                         "note: Rows in your own SQL tables were not erased. Delete them too."
@@ -168,7 +165,7 @@ internal static class ExportCommands
         await using (var output = PrivateFiles.Replace(path + ".partial"))
         {
             var copying = CopyAsync(input, output, ct);
-            await ShowAsync(run, copying, () => $"Received {Units.Bytes(output.Position)}");
+            await run.ShowAsync(copying, () => $"Received {Units.Bytes(output.Position)}");
             WarnOfMissingWork(run, await copying);
         }
 
@@ -233,21 +230,6 @@ internal static class ExportCommands
             (null, { } tenant) => ("tenant", tenant),
             _ => throw ToolException.Usage("Name either --app or --tenant."),
         };
-
-    /// <summary>Waits for work, and prints its state whenever the state has changed.</summary>
-    private static async Task ShowAsync(CommandRun run, Task work, Func<string> describe)
-    {
-        var shown = "";
-        while (await Task.WhenAny(work, Task.Delay(ProgressInterval, run.Terminal.Time)) != work)
-        {
-            if (describe() is var state && state != shown)
-            {
-                run.Output.Note(shown = state);
-            }
-        }
-
-        await work;
-    }
 
     private static void Print(CommandRun run, string verb, NodeResponse<DataChangeResult> response)
     {

@@ -20,6 +20,31 @@ internal sealed record SplitRunInfo(
     string? FailedFunction,
     int? FailedPart,
     string[]? Outputs = null
+)
+{
+    public string? Tenant { get; init; }
+
+    /// <summary>Hash of the app's version in which the run began.</summary>
+    public string? Version { get; init; }
+
+    /// <summary>Size of the last function's responses. Missing unless the run has succeeded.</summary>
+    public long? ResultBytes { get; init; }
+
+    /// <summary>Up to 10 parts or shares whose latest attempt has failed.</summary>
+    public SplitFailureInfo[]? Failures { get; init; }
+}
+
+/// <summary>A part or share whose latest attempt has failed.</summary>
+/// <param name="Part">Number of the part or share, starting at 0.</param>
+/// <param name="Source">Name of the input that contains the part.</param>
+/// <param name="Offset">Position of the part in its input, in bytes. Missing for a share.</param>
+internal sealed record SplitFailureInfo(
+    string Function,
+    int Part,
+    int Attempts,
+    string Error,
+    string? Source,
+    long? Offset
 );
 
 /// <summary>The progress of one function in a run.</summary>

@@ -55,7 +55,7 @@ internal static class TenantParameter
         route.Split('/')
             is ["invocations" or "traces" or "logs" or "audit" or "locks" or "search" or "bulk", ..]
                 or ["jobs" or "workflows" or "counts" or "timers" or "dead-letters", ..]
-                or ["kv", _, ..]
+                or ["kv" or "runs", _, ..]
                 or ["functions", _, _, "invoke"]
                 or ["entities", _, _]
                 or ["flow", "queues" or "waiting" or "rules" or "pause" or "resume" or "set-key"];

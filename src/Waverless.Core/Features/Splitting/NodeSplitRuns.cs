@@ -158,6 +158,32 @@ internal sealed class NodeSplitRuns(
             );
     }
 
+    /// <summary>Opens a part that the run shows as failing, as its function receives it.</summary>
+    public async ValueTask<Stream> OpenFailingPartAsync(
+        string function,
+        string name,
+        string number,
+        CancellationToken ct
+    )
+    {
+        var store = await OpenAsync(function, ct);
+        var (run, _) = await store.ReadAsync(name, ct);
+        var isNumber = int.TryParse(number, CultureInfo.InvariantCulture, out var wanted);
+        var failing = run?.Failing?.Find(one => isNumber && one.Number == wanted);
+        if (run is not { IsActive: true } || failing?.PartTask is not { } task)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.NotFound,
+                $"'{function}' has no active run '{name}' whose failures include the part {number}."
+            );
+        }
+
+        var part = await PartLoader.LoadAsync(task, Inputs, store.Keys.OpenBlobReadAsync, ct);
+        return part.Error is null
+            ? new MemoryStream(part.Bytes.ToArray())
+            : throw new InvocationRefusedException(InvocationStatus.NotFound, part.Error);
+    }
+
     public async ValueTask<bool> CancelAsync(
         string function,
         string name,
@@ -271,6 +297,11 @@ internal sealed class NodeSplitRuns(
                     InvocationStatus.BadPayload,
                     $"'{request.Function}' takes a form only over HTTP, on a host that has the function. "
                         + "In code, pass the files to ISplitRuns.StartAsync."
+                ),
+            { Trigger: not TriggerKind.Http } when query["wait"] is UploadResponse.Result =>
+                InvocationResult.Fail(
+                    InvocationStatus.BadPayload,
+                    $"'{request.Function}' returns its result only at its HTTP trigger. Omit 'wait=result'."
                 ),
             _ when query["wait"] is not (null or UploadResponse.Result) => InvocationResult.Fail(
                 InvocationStatus.BadPayload,

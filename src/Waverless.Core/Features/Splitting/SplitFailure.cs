@@ -14,4 +14,10 @@ public sealed record SplitFailure
 
     /// <summary>Error of the latest attempt, without sensitive values. At most 1,024 characters.</summary>
     public required string Error { get; init; }
+
+    /// <summary>Name of the input that contains the part. Null for a share.</summary>
+    public string? Source { get; init; }
+
+    /// <summary>Position of the part's first record in that input, in bytes. Null for a share.</summary>
+    public long? Offset { get; init; }
 }

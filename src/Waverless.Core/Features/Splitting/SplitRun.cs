@@ -75,7 +75,7 @@ public sealed record SplitRun
     /// <summary>Number of the part or share that has failed, starting at 0. Null if none has.</summary>
     public int? FailedPart { get; init; }
 
-    /// <summary>Up to 10 parts or shares whose latest attempt has failed, also while the run continues.</summary>
+    /// <summary>Up to 10 parts or shares whose latest attempt has failed, also in an active run.</summary>
     public IReadOnlyList<SplitFailure> Failures { get; init; } = [];
 
     /// <summary>Id of the tenant to which the run belongs. Null if the app has no tenants.</summary>

@@ -14,7 +14,7 @@ internal sealed class SplitRunResponses(NodeSplitRuns runs, string function)
 
     private const string Expected =
         "state (one or more of receiving, running, ending, succeeded, failed and cancelled, separated by "
-        + "commas), after (the name of a run), limit (1 to 1000)";
+        + "commas), after (a value of 'next'), limit (1 to 1000)";
 
     /// <summary>Returns a page of the runs that match the query, in the order of their names.</summary>
     public async ValueTask<ViewResponse> ListAsync(ViewQuery query, CancellationToken ct)
@@ -52,7 +52,7 @@ internal sealed class SplitRunResponses(NodeSplitRuns runs, string function)
             }
 
             examined++;
-            last = run.Name;
+            last = run.Tenant is null ? run.Name : $"{run.Tenant}/{run.Name}";
         }
 
         return new([.. page], null);
@@ -87,6 +87,22 @@ internal sealed class SplitRunResponses(NodeSplitRuns runs, string function)
             run.Error,
             run.FailedFunction,
             run.FailedPart
+        )
+        {
+            Tenant = run.Tenant,
+            Version = run.Version,
+            ResultBytes = run.State == SplitRunState.Succeeded ? run.ResultBytes : null,
+            Failures = run.Failures.Count > 0 ? [.. run.Failures.Select(Describe)] : null,
+        };
+
+    private static SplitFailureInfo Describe(SplitFailure failure) =>
+        new(
+            failure.Function,
+            failure.Part,
+            failure.Attempts,
+            failure.Error,
+            failure.Source,
+            failure.Offset
         );
 
     private static string NameOf(SplitRunState state) =>
@@ -96,7 +112,7 @@ internal sealed class SplitRunResponses(NodeSplitRuns runs, string function)
         name switch
         {
             "state" when StatesOf(value) is { } states => filter with { States = states },
-            "after" when SplitKeys.IsName(value) => filter with { After = value },
+            "after" when SplitKeys.IsName(value.Split('/')[^1]) => filter with { After = value },
             "limit" when ListFilters.LimitOf(value, ViewPage.LimitMax) is { } limit => filter with
             {
                 Limit = limit,

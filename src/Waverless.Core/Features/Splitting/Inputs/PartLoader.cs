@@ -1,4 +1,5 @@
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.Splitting;
 
@@ -12,10 +13,18 @@ internal static class PartLoader
 {
     /// <summary>Loads the part of a task that has <see cref="StageTask.Part"/>.</summary>
     /// <exception cref="InvocationRefusedException">The part is unavailable at the moment.</exception>
-    /// <exception cref="Kv.StorageException">The store has failed.</exception>
-    public static async ValueTask<LoadedPart> LoadAsync(
+    /// <exception cref="StorageException">The store has failed.</exception>
+    public static ValueTask<LoadedPart> LoadAsync(
         InvocationHost host,
         StageTask task,
+        CancellationToken ct
+    ) => LoadAsync(task, host.Run.Function.Plan.Find<InputStores>()!, host.OpenBlobReadAsync, ct);
+
+    /// <summary>Loads a part with a function that opens the keys of its run.</summary>
+    public static async ValueTask<LoadedPart> LoadAsync(
+        StageTask task,
+        InputStores stores,
+        Func<KvKey, CancellationToken, ValueTask<KvBlobReader?>> open,
         CancellationToken ct
     )
     {
@@ -30,8 +39,8 @@ internal static class PartLoader
         try
         {
             await using var content = place.Stored is { } stored
-                ? await OpenRangeAsync(host, stored, place.Start, records.Length, ct)
-                : (await host.OpenBlobReadAsync(PartPlace.KeyOf(task), ct))?.AsStream();
+                ? (await stores.OpenAsync(stored, place.Start, records.Length, ct)).Content
+                : (await open(PartPlace.KeyOf(task), ct))?.AsStream();
             if (content is null)
             {
                 // If the blob is missing because the run is ending, the coordinator ignores the error.
@@ -54,17 +63,5 @@ internal static class PartLoader
         }
 
         return new(buffer.AsMemory(0, LineEnds.Normalize(buffer, length, place)));
-    }
-
-    private static async ValueTask<Stream> OpenRangeAsync(
-        InvocationHost host,
-        StoredSource stored,
-        long start,
-        int count,
-        CancellationToken ct
-    )
-    {
-        var stores = host.Run.Function.Plan.Find<InputStores>()!;
-        return (await stores.OpenAsync(stored, start, count, ct)).Content;
     }
 }

@@ -51,7 +51,7 @@ internal sealed class Publication(InvocationHost host, KvBatch batch, Cancellati
     }
 
     /// <summary>Returns, by share, the outputs that earlier runs with more shares have left.</summary>
-    /// <remarks>Outputs outlive the records of their runs, so only the keys show the earlier shares.</remarks>
+    /// <remarks>Outputs outlive the records of their runs, so only the keys show earlier shares.</remarks>
     public async ValueTask<ILookup<int, string>> FindStaleAsync(RunRecord run)
     {
         var stale = new List<(int Share, string Key)>();

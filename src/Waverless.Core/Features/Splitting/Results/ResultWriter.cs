@@ -50,7 +50,7 @@ internal sealed class ResultWriter(InvocationHost host, StageTask task) : IDispo
     }
 
     /// <summary>Adds the response to the batch that closes the task.</summary>
-    /// <returns>The value for <see cref="RunMessage.Result"/>. Null unless the function is the last.</returns>
+    /// <returns>The value for <see cref="RunMessage.Result"/>. Null before the last function.</returns>
     public async ValueTask<ResultPiece?> CompleteAsync(KvBatch batch, CancellationToken ct)
     {
         // As a value, these bytes would give the run a blob that belongs to another key.

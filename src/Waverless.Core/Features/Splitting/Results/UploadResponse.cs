@@ -18,7 +18,7 @@ internal static class UploadResponse
         CancellationToken ct
     )
     {
-        var wantsResult = wait == Result && request.Trigger == TriggerKind.Http;
+        var wantsResult = wait == Result;
         var run =
             request.WaitForCascade || wantsResult
                 ? await WaitAsync(store, started.Id, ct)

@@ -14,7 +14,7 @@ internal sealed record RunId(string Function, string Name, string Token)
     /// <summary>The tenant in normal form. Null if the app has no tenants.</summary>
     public string? Tenant { get; init; }
 
-    /// <summary>Addresses a message to a slot or to the run. A tenant has both in its own partition.</summary>
+    /// <summary>Addresses a message to a slot or to the run. Both are in a tenant's partition.</summary>
     public MessageOptions Route(MessageOptions options, string partitionKey) =>
         Tenant is null
             ? options with

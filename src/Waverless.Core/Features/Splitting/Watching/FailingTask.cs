@@ -6,6 +6,9 @@ internal sealed record FailingTask(string Function, int Number, int Attempts, st
     /// <summary>Number of failing tasks that a run shows. Reports of further tasks are ignored.</summary>
     public const int ShownMax = 10;
 
+    /// <summary>The task, by which operators find its part. Null for a share.</summary>
+    public StageTask? PartTask { get; init; }
+
     public SplitFailure ToFailure() =>
         new()
         {
@@ -13,5 +16,7 @@ internal sealed record FailingTask(string Function, int Number, int Attempts, st
             Part = Number,
             Attempts = Attempts,
             Error = Error,
+            Source = PartTask?.Part?.Source,
+            Offset = PartTask?.Part?.Offset,
         };
 }

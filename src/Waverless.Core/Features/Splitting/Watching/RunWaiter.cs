@@ -13,7 +13,7 @@ internal static class RunWaiter
     private const int DelayMsMin = 2;
     private const int DelayMsMax = 250;
 
-    /// <summary>Returns the first record that has ended, or that belongs to another run than expected.</summary>
+    /// <summary>Returns the first record that has ended, or that is not of the expected run.</summary>
     /// <param name="read">Reads the latest run with the name.</param>
     /// <param name="expected">Null to wait for any run with the name.</param>
     /// <param name="delays">Measures the delays.</param>

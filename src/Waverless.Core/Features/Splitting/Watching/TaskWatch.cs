@@ -101,7 +101,10 @@ internal sealed class TaskWatch(NodeSplitRuns runs) : IRunInterceptor
             task.Number,
             attempts,
             error[..Math.Min(error.Length, EventError.TextCharsMax)]
-        );
+        )
+        {
+            PartTask = task.Part is null ? null : task with { Parameters = null },
+        };
         using var timeout = new CancellationTokenSource(ReportTimeout, store.Delays);
         try
         {

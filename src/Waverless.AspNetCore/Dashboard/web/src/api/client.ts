@@ -128,6 +128,15 @@ export async function get<T>(path: string, query?: Query, signal?: AbortSignal):
   return response;
 }
 
+/** Saves a response as a file. A link could not send the API key. A cut response saves nothing. */
+export async function download(path: string, query: Query, file: string): Promise<void> {
+  const link = document.createElement('a');
+  link.href = URL.createObjectURL(await (await send(path, { query })).blob());
+  link.download = file;
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}
+
 async function change<T>(path: string, call: Call): Promise<T> {
   const answer = await send(path, call);
   const text = await answer.text().catch(() => Promise.reject(unknownOutcome(0)));

@@ -1008,6 +1008,13 @@ export interface SplitRun {
   failedPart?: number;
   /** The keys with the results of a run that has succeeded. Lists omit them. */
   outputs?: string[];
+  tenant?: string;
+  /** Hash of the app's version in which the run began. */
+  version?: string;
+  /** Size of the last function's responses. Missing unless the run has succeeded. */
+  resultBytes?: number;
+  /** Up to 10 parts or shares whose latest attempt has failed. */
+  failures?: SplitFailure[];
 }
 
 /** The progress of one function in a run. */
@@ -1016,6 +1023,19 @@ export interface SplitStage {
   done: number;
   /** Number of parts or shares. Missing while the input is arriving. */
   total?: number;
+}
+
+/** A part or share whose latest attempt has failed. */
+export interface SplitFailure {
+  function: string;
+  /** Number of the part or share, starting at 0. */
+  part: number;
+  attempts: number;
+  error: string;
+  /** Name of the input that contains the part. */
+  source?: string;
+  /** Position of the part in its input, in bytes. Missing for a share. */
+  offset?: number;
 }
 
 export interface WorkflowList {

@@ -5,6 +5,7 @@ import type {
   CancelResult,
   Invocation,
   InvocationList,
+  SplitFailure,
   SplitRun,
   SplitRunList,
   SplitStage,
@@ -16,14 +17,11 @@ import { Badge, Button, Empty, Failure, Panel, Progress, When, type Tone } from 
 import { ask } from '../ui/dialog';
 import { attempt, refuse } from '../ui/notices';
 import { Table, type Column } from '../ui/table';
-
-/** A run with its latest failed attempt, which only an active run has. */
-export type Run = SplitRun & { attempt?: Invocation };
+import { hasTenants, withTenant } from '../ui/tenant';
 
 /** The runs of one function that splits. */
 export interface Runs extends SplitRunList {
   function: string;
-  runs: Run[];
   /** Why the runs could not be read. */
   error?: Error;
 }
@@ -44,8 +42,13 @@ export const isActive = ({ state }: SplitRun): boolean =>
 
 export const pathOf = (address: string): string => `runs/${address.split('/').map(part).join('/')}`;
 
-export const runsHref = (address: string, ...name: string[]): string =>
-  href(['apps', ...address.split('/'), 'runs', ...name]);
+export const runsHref = (address: string): string => href(['apps', ...address.split('/'), 'runs']);
+
+const runHref = (address: string, { name, tenant }: SplitRun): string =>
+  href(['apps', ...address.split('/'), 'runs', name], { tenant });
+
+/** Two tenants can use the same name. */
+const idOf = ({ name, tenant }: SplitRun): string => `${tenant ?? ''}/${name}`;
 
 const endedMax = 10;
 
@@ -55,45 +58,34 @@ const belongsTo = (run: SplitRun, { cause, started }: Invocation): boolean =>
   cause.replayOf === undefined &&
   Date.parse(started) >= Date.parse(run.startedAt);
 
-/** Names the part or share that an invocation has processed. */
-export function unitOf(run: SplitRun, attempt: Invocation): string {
-  const name = attempt.function.split('/')[1];
-  const kind = name === run.stages[0]?.function ? 'part' : 'share';
-  return `${kind} ${attempt.cause.key?.split('/')[1]} of ${name}`;
+/** Names a part or share. */
+export function unitOf(run: SplitRun, task: Pick<SplitFailure, 'function' | 'part'>): string {
+  const kind = task.function === run.stages[0]?.function ? 'part' : 'share';
+  return `${kind} ${task.part} of ${task.function}`;
 }
 
-/** Reads the latest failed attempts of some runs from the history, newest first. */
+/** Reads the latest failed attempts of a run from the history, newest first. */
 export async function readAttempts(
   address: string,
-  runs: SplitRun[],
+  run: SplitRun,
   signal: AbortSignal,
 ): Promise<Invocation[]> {
-  const app = address.split('/')[0];
-  const key = runs.length === 1 ? `${runs[0]!.name}/` : undefined;
-  const since = runs.map((run) => run.startedAt).sort()[0];
-  const stages = new Set(runs.flatMap((run) => run.stages.map((stage) => stage.function)));
+  const filters = {
+    app: address.split('/')[0],
+    outcome: 'failed',
+    key: `${run.name}/`,
+    since: run.startedAt,
+    tenant: run.tenant,
+  };
   const lists = await Promise.all(
-    [...stages].map((name) =>
-      get<InvocationList>(
-        'invocations',
-        { app, function: name, outcome: 'failed', key, since },
-        signal,
-      ),
+    run.stages.map((stage) =>
+      get<InvocationList>('invocations', { ...filters, function: stage.function }, signal),
     ),
   );
   return lists
     .flatMap((list) => list.invocations)
-    .filter((one) => runs.some((run) => belongsTo(run, one)))
+    .filter((one) => belongsTo(run, one))
     .sort((a, b) => Date.parse(b.started) - Date.parse(a.started));
-}
-
-export async function withAttempts(
-  address: string,
-  runs: SplitRun[],
-  signal: AbortSignal,
-): Promise<Run[]> {
-  const attempts = await readAttempts(address, runs.filter(isActive), signal);
-  return runs.map((run) => ({ ...run, attempt: attempts.find((one) => belongsTo(run, one)) }));
 }
 
 /**
@@ -106,8 +98,8 @@ async function readRuns(address: string, shown: SplitRun[], signal: AbortSignal)
   const follow = (run: SplitRun) =>
     run.endedAt
       ? run
-      : get<SplitRun>(`${pathOf(address)}/${part(run.name)}`, {}, signal).catch((failure: Error) =>
-          isCode(failure, 'not_found') ? [] : Promise.reject(failure),
+      : get<SplitRun>(`${pathOf(address)}/${part(run.name)}`, { tenant: run.tenant }, signal).catch(
+          (failure: Error) => (isCode(failure, 'not_found') ? [] : Promise.reject(failure)),
         );
   try {
     const [open, failed, ended] = await Promise.all([
@@ -117,14 +109,14 @@ async function readRuns(address: string, shown: SplitRun[], signal: AbortSignal)
     ]);
     // A run can end between the responses.
     const listed = new Map(
-      [...open.runs, ...failed.runs, ...ended.runs].map((run) => [run.name, run]),
+      [...open.runs, ...failed.runs, ...ended.runs].map((run) => [idOf(run), run]),
     );
-    const left = await Promise.all(shown.filter((run) => !listed.has(run.name)).map(follow));
+    const left = await Promise.all(shown.filter((run) => !listed.has(idOf(run))).map(follow));
     const runs = [...listed.values(), ...left.flat().slice(0, endedMax)].sort(
       (a, b) => Date.parse(b.startedAt) - Date.parse(a.startedAt),
     );
     const next = open.next ?? failed.next ?? ended.next;
-    return { function: address, runs: await withAttempts(address, runs, signal), next };
+    return { function: address, runs, next };
   } catch (failure) {
     return { function: address, runs: [], error: failure as Error };
   }
@@ -192,16 +184,16 @@ export const RunState = ({ run }: { run: SplitRun }) => (
 );
 
 export function CancelRun(props: { address: string; run: SplitRun; reload: () => void }) {
-  const { name } = props.run;
+  const { name, tenant } = props.run;
   const cancel = async () => {
     const sure = await ask({
       title: `Cancel the run ${name}?`,
-      text: 'Its remaining parts and shares are removed. Outputs that are already stored stay.',
+      text: 'Its remaining parts and shares are removed. The outputs of earlier runs stay.',
       action: 'Cancel the run',
       danger: true,
     });
     const path = `${pathOf(props.address)}/${part(name)}`;
-    if (sure && (await attempt(describeCancel, () => remove<CancelResult>(path)))) {
+    if (sure && (await attempt(describeCancel, () => remove<CancelResult>(path, { tenant })))) {
       props.reload();
     }
   };
@@ -212,26 +204,26 @@ export function CancelRun(props: { address: string; run: SplitRun; reload: () =>
   ) : null;
 }
 
-/** Returns the error of a failed run, or that of the latest failed attempt of an active run. */
-function errorOf(run: Run): string | undefined {
-  const latest = run.attempt;
-  return latest
-    ? `Attempt ${latest.attempt} of ${unitOf(run, latest)} failed: ${latest.error ?? latest.outcome}`
+/** Returns the error of a failed run, or that of a failing part of an active run. */
+function errorOf(run: SplitRun): string | undefined {
+  const failure = isActive(run) ? run.failures?.[0] : undefined;
+  return failure
+    ? `Attempt ${failure.attempts} of ${unitOf(run, failure)} failed: ${failure.error}`
     : run.error;
 }
 
 export function RunTable(props: {
   address: string;
-  runs: Run[];
+  runs: SplitRun[];
   reload: () => void;
   onEnd?: () => void;
 }) {
   const { address, runs } = props;
   const stages = new Set(runs.flatMap((run) => run.stages.map((stage) => stage.function)));
-  const columns: Column<Run>[] = [
-    { head: 'Run', cell: ({ name }) => <a href={runsHref(address, name)}>{name}</a> },
+  const columns: Column<SplitRun>[] = [
+    { head: 'Run', cell: (run) => <a href={runHref(address, run)}>{run.name}</a> },
     { head: 'State', width: '104px', cell: (run) => <RunState run={run} /> },
-    ...[...stages].map((name): Column<Run> => ({
+    ...[...stages].map((name): Column<SplitRun> => ({
       head: name,
       cell: (run) => <StageProgress run={run} name={name} />,
     })),
@@ -243,7 +235,7 @@ export function RunTable(props: {
         return error === undefined ? (
           none
         ) : (
-          <a class="error-text" href={runsHref(address, run.name)} title={error}>
+          <a class="error-text" href={runHref(address, run)} title={error}>
             {error}
           </a>
         );
@@ -261,9 +253,9 @@ export function RunTable(props: {
   return (
     <Table
       caption={`Runs of ${address}`}
-      columns={columns}
+      columns={hasTenants(address.split('/')[0]) ? withTenant(columns) : columns}
       rows={runs}
-      rowKey={(run) => run.name}
+      rowKey={idOf}
       onEnd={props.onEnd}
     />
   );

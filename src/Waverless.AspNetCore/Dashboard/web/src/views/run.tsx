@@ -1,7 +1,8 @@
 import type { ComponentChildren } from 'preact';
-import { get, part } from '../api/client';
-import type { Invocation, SplitRun, SplitRunList } from '../api/types';
-import { bytes, clock, exact } from '../format';
+import { download, get, part } from '../api/client';
+import { can } from '../api/session';
+import type { Invocation, SplitFailure, SplitRun, SplitRunList } from '../api/types';
+import { bytes, clock, count, exact, none } from '../format';
 import {
   CancelRun,
   isActive,
@@ -12,26 +13,30 @@ import {
   StageProgress,
   states,
   unitOf,
-  withAttempts,
 } from '../graph/runs';
 import { useLoad, usePages } from '../load';
 import { filter, href, query } from '../router';
-import { Code, Empty, Facts, Failure, Missing, Panel, When } from '../ui/basics';
+import { Button, Code, Empty, Facts, Failure, Missing, Panel, When } from '../ui/basics';
 import { Content } from '../ui/content';
 import { Choice } from '../ui/fields';
+import { attempt } from '../ui/notices';
 import { Table, type Column } from '../ui/table';
+import { hasTenants, tenant } from '../ui/tenant';
 import { readValue } from './value';
 
 /** Number of overview events between two loads of the list, which is 6 s. */
 const beatsPerReading = 3;
+
+const tenantIn = (address: string): string => (hasTenants(address.split('/')[0]) ? tenant() : '');
 
 /** Lists all runs of a function that are still kept. */
 export function RunList({ address }: { address: string }) {
   const state = query('state');
   const pages = usePages(
     async (after, signal) => {
-      const page = await get<SplitRunList>(pathOf(address), { state, after }, signal);
-      return { items: await withAttempts(address, page.runs, signal), next: page.next };
+      const filters = { state, after, tenant: tenantIn(address) };
+      const page = await get<SplitRunList>(pathOf(address), filters, signal);
+      return { items: page.runs, next: page.next };
     },
     [address, state],
     beatsPerReading,
@@ -66,7 +71,8 @@ export function RunList({ address }: { address: string }) {
 /** Shows a run with its progress, and its outputs or its error. */
 export function RunPage({ address, name }: { address: string; name: string }) {
   const { data, error, reload } = useLoad(
-    (signal) => get<SplitRun>(`${pathOf(address)}/${part(name)}`, {}, signal),
+    (signal) =>
+      get<SplitRun>(`${pathOf(address)}/${part(name)}`, { tenant: tenantIn(address) }, signal),
     [address, name],
     1,
   );
@@ -80,13 +86,19 @@ export function RunPage({ address, name }: { address: string; name: string }) {
       <div class="row">
         <RunState run={data} />
         <CancelRun address={address} run={data} reload={reload} />
+        {data.state === 'succeeded' && (
+          <Download address={address} run={data} data="result" label="Download the result" />
+        )}
       </div>
       {data.error && <pre class="error-text">{data.error}</pre>}
       <Facts
         items={[
+          ['Tenant', data.tenant],
+          ['Version', data.version && <Code>{data.version.slice(0, 12)}</Code>],
           ['Started', exact(data.startedAt)],
           ['Ended', data.endedAt && <When time={data.endedAt} />],
           ['Input', data.state === 'receiving' ? undefined : bytes(data.inputBytes)],
+          ['Result', data.resultBytes === undefined ? undefined : bytes(data.resultBytes)],
           ...data.stages.map((stage): [string, ComponentChildren] => [
             stage.function,
             <StageProgress run={data} name={stage.function} />,
@@ -94,21 +106,70 @@ export function RunPage({ address, name }: { address: string; name: string }) {
           ['History', <a href={href(['invocations'], { app, key: `${name}/` })}>Invocations</a>],
         ]}
       />
-      {data.state === 'succeeded' && <Outputs app={app} keys={data.outputs ?? []} />}
+      {data.outputs && <Outputs app={app} keys={data.outputs} />}
+      {data.failures && <Failures address={address} run={data} failures={data.failures} />}
       <Attempts address={address} run={data} />
     </>
   );
 }
 
+/** A button that saves the result or a part, for the roles that may read raw data. */
+function Download(props: { address: string; run: SplitRun; data: string; label: string }) {
+  const { name, tenant } = props.run;
+  const path = `${pathOf(props.address)}/${part(name)}/${props.data}`;
+  const file = `${name}-${props.data.replace('/', '-')}.txt`;
+  return can('operate') ? (
+    <Button onClick={() => attempt(null, () => download(path, { tenant }, file))}>
+      {props.label}
+    </Button>
+  ) : null;
+}
+
+/** The parts and shares whose latest attempt has failed, with their places in the input. */
+function Failures(props: { address: string; run: SplitRun; failures: SplitFailure[] }) {
+  const { address, run, failures } = props;
+  const columns: Column<SplitFailure>[] = [
+    { head: 'Input', width: '200px', cell: (one) => unitOf(run, one) },
+    { head: 'Source', minor: true, cell: (one) => one.source || none },
+    {
+      head: 'From byte',
+      width: '120px',
+      numeric: true,
+      cell: (one) => (one.offset === undefined ? none : count(one.offset)),
+    },
+    { head: 'Attempts', width: '84px', numeric: true, cell: (one) => one.attempts },
+    { head: 'Error', cell: (one) => <span title={one.error}>{one.error}</span> },
+    {
+      head: 'Bytes',
+      width: '170px',
+      cell: (one) =>
+        isActive(run) && one.offset !== undefined ? (
+          <Download
+            address={address}
+            run={run}
+            data={`parts/${one.part}`}
+            label={`Download part ${one.part}`}
+          />
+        ) : (
+          none
+        ),
+    },
+  ];
+  return (
+    <Panel title="Failing parts and shares">
+      {isActive(run) && <pre class="error-text">{failures[0]?.error}</pre>}
+      <Table
+        caption="Failing parts and shares"
+        columns={columns}
+        rows={failures}
+        rowKey={(one) => unitOf(run, one)}
+      />
+    </Panel>
+  );
+}
+
 function Outputs({ app, keys }: { app: string; keys: string[] }) {
-  const shown = keys.includes(query('key')) ? query('key') : keys[0];
-  if (shown === undefined) {
-    return (
-      <Panel title="Outputs">
-        <Empty title="The last function declares no output" />
-      </Panel>
-    );
-  }
+  const shown = keys.includes(query('key')) ? query('key') : keys[0]!;
   const pick = (key: string) => filter({ key });
   const column: Column<string> = {
     head: 'Key',
@@ -137,7 +198,7 @@ function Outputs({ app, keys }: { app: string; keys: string[] }) {
 
 function Output({ app, name }: { app: string; name: string }) {
   const { data, error, reload } = useLoad(
-    (signal) => readValue(`kv/${part(app)}/value`, { key: name }, signal),
+    (signal) => readValue(`kv/${part(app)}/value`, { key: name, tenant: tenantIn(app) }, signal),
     [app, name],
   );
   return (
@@ -151,10 +212,15 @@ function Output({ app, name }: { app: string; name: string }) {
   );
 }
 
+const taskOf = (one: Invocation) => ({
+  function: one.function.split('/')[1]!,
+  part: Number(one.cause.key?.split('/')[1]),
+});
+
 /** The failed attempts of the parts and shares. The page of each has its input. */
 function Attempts({ address, run }: { address: string; run: SplitRun }) {
   const { data, error, reload } = useLoad(
-    (signal) => readAttempts(address, [run], signal),
+    (signal) => readAttempts(address, run, signal),
     [address, run.startedAt],
     run.state === 'succeeded' ? 0 : 1,
     run.state,
@@ -163,17 +229,15 @@ function Attempts({ address, run }: { address: string; run: SplitRun }) {
     {
       head: 'Input',
       width: '200px',
-      cell: (one) => <a href={href(['invocations', one.id])}>{unitOf(run, one)}</a>,
+      cell: (one) => <a href={href(['invocations', one.id])}>{unitOf(run, taskOf(one))}</a>,
     },
     { head: 'Attempt', width: '84px', numeric: true, cell: (one) => one.attempt },
     { head: 'Time', width: '86px', minor: true, cell: (one) => clock(one.started) },
     { head: 'Error', cell: (one) => <span title={one.error}>{one.error ?? one.outcome}</span> },
   ];
-  const latest = data?.[0];
-  return error || latest ? (
+  return error || data?.length ? (
     <Panel title="Failed attempts">
       {error && <Failure error={error} retry={reload} />}
-      {latest && isActive(run) && <pre class="error-text">{latest.error ?? latest.outcome}</pre>}
       <Table
         caption="Failed attempts"
         columns={columns}
