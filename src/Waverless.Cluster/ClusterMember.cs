@@ -13,6 +13,7 @@ using Waverless.Cluster.Moves;
 using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
 using Waverless.Cluster.Routing;
+using Waverless.Cluster.Splitting;
 using Waverless.Cluster.Spreading;
 using Waverless.Cluster.Updates;
 using Waverless.Cluster.Views;
@@ -368,6 +369,7 @@ internal sealed class ClusterMember : IClusterMember
         new DeadLetterRequests(_services.DeadLetters).Serve(_requests);
         new BacklogReports(_services, Peers, Self, PresentNodes).Serve(_requests);
         BacklogSizes.Serve(_services, _requests);
+        new ShuffleRequests(_connection, _services.Shuffle, _time).Serve(_requests);
         new WarmRequests(warming.Chains, Peers, _connection.Picker).Serve(_requests);
         _requests.OnRequest(
             ClusterMessages.View,

@@ -171,6 +171,12 @@ internal static class ClusterMessages
     /// <summary>Asks for the unfinished work of an app that a deployment drains.</summary>
     public const ushort FindWork = 125;
 
+    /// <summary>Reads a page of a share from the receiver's scratch files.</summary>
+    public const ushort ReadShare = 122;
+
+    /// <summary>Deletes the receiver's scratch files of a split run that has ended.</summary>
+    public const ushort DeleteShares = 123;
+
     /// <summary>Asks for a new certificate for the sender.</summary>
     public const ushort RenewCertificate = 128;
 }

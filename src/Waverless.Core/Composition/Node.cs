@@ -45,6 +45,7 @@ internal sealed class Node : IAsyncDisposable
         {
             Inputs = new(StoredKeys, parts.FindBucket),
             HasEarlierRelease = () => Member?.HasEarlierRelease == true,
+            Shuffle = CreateShuffle(),
         };
         Execution = new NodeExecution(
             _node,
@@ -110,6 +111,7 @@ internal sealed class Node : IAsyncDisposable
                 Deployer = Deployer,
                 Remover = Remover,
                 Drains = drains,
+                Shuffle = Splits.Shuffle,
                 Triggers = Triggers,
                 Layouts = Layouts,
             }
@@ -339,6 +341,7 @@ internal sealed class Node : IAsyncDisposable
             Events.Begin(Execution.Dispatcher.Start);
             _timers.Deadlines.Start();
             Clock.Start();
+            Splits.Shuffle.Sweep.Start();
             DueWarmer? due = null;
             Warming.Start(() => (due ??= new(_timers.Deadlines, Warming.Chains)).Search());
         }
@@ -383,6 +386,20 @@ internal sealed class Node : IAsyncDisposable
         Connection?.Dispose();
         _node.Spans.Dispose();
         _stopping.Dispose();
+    }
+
+    private NodeShuffle CreateShuffle()
+    {
+        var sweep = new ShuffleSweep(
+            Parts.Scratch,
+            app => Exists(app) ? StoredKeys(app) : null,
+            _node.Tasks,
+            Stopping
+        );
+        return new(Parts.Scratch, sweep, _node.Tasks, Id, BootId);
+
+        bool Exists(string app) =>
+            Catalog.Current.Apps.ContainsKey(app) || Member?.MayArrive(app) == true;
     }
 
     /// <summary>Runs a step, or waits for its first run. Only the first caller gets an exception.</summary>

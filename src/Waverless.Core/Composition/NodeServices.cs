@@ -7,6 +7,7 @@ using Waverless.Kv;
 using Waverless.Locks;
 using Waverless.Repartitioning;
 using Waverless.Scheduling.Warming;
+using Waverless.Splitting;
 using Waverless.Timers;
 
 namespace Waverless.Nodes;
@@ -87,6 +88,8 @@ internal sealed class NodeServices(
     public required Repartitioner Layouts { get; init; }
 
     public required AppDeployer Deployer { get; init; }
+
+    public required NodeShuffle Shuffle { get; init; }
 
     public required AppRemover Remover { get; init; }
 

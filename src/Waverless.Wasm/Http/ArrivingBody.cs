@@ -148,10 +148,7 @@ internal sealed class ArrivingBody : IDisposable
         }
 
         _borrowed = read.Buffer.End;
-        var (bytes, bytesMax) = (
-            ReceivedBytes + read.Buffer.Length,
-            _guest.Call.Function.Limits.Body
-        );
+        var (bytes, bytesMax) = (ReceivedBytes + read.Buffer.Length, _guest.Call.StreamBytesMax);
         if (bytes > bytesMax)
         {
             Release();

@@ -68,7 +68,7 @@ internal sealed class GuestInput : IGuestState
             );
             if (payload.Reader is { } reader)
             {
-                (input._body, input.Length) = (new(guest, reader), guest.Call.Request?.StreamBytes);
+                (input._body, input.Length) = (new(guest, reader), guest.Call.StreamBytes);
             }
         }
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Serialization;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Platform;
 
@@ -66,7 +67,8 @@ internal sealed class GuestResponse : IGuestState
 
     private ByteBuffer Unsent => Guest.Output.Body;
 
-    private bool CanStream => Guest.Call.Request?.Sink is not null;
+    // A split run converts JSON to lines, for which it needs the whole response.
+    private bool CanStream => Guest.Call.Sink is not null && !IsJsonOfRun(_head.ContentType);
 
     private HttpTrigger? Trigger => Guest.Call.Function.MatchHttp(Guest.Call.Request?.HttpMethod);
 
@@ -185,11 +187,35 @@ internal sealed class GuestResponse : IGuestState
         }
     }
 
-    internal HeadChange SetStatus(int status) =>
-        _isHeadFinal ? HeadChange.TooLate : _head.SetStatus(status);
+    internal HeadChange SetStatus(int status)
+    {
+        // A split run commits the parts only at the end, so the guest can still fail.
+        if (_stream is not null && status >= 400 && Guest.Call.LoadedInput is not null)
+        {
+            throw new GuestFaultException(
+                InvocationStatus.Failed,
+                $"'{Guest.Call.Address}' responded with status {status}."
+            );
+        }
+
+        return _isHeadFinal ? HeadChange.TooLate : _head.SetStatus(status);
+    }
 
     /// <summary>Adds a header. <c>Content-Type</c> and <c>Content-Length</c> have one value.</summary>
     internal HeadChange AddHeader(string name, string value) =>
+        _stream is not null
+        && name.Equals("Content-Type", StringComparison.OrdinalIgnoreCase)
+        && IsJsonOfRun(value)
+            ? throw new GuestFaultException(
+                InvocationStatus.Failed,
+                $"'{Guest.Call.Address}' declared JSON after its response had started. Set the type first."
+            )
+            : ChangeHeader(name, value);
+
+    private bool IsJsonOfRun(string? type) =>
+        Guest.Call.LoadedInput is not null && type is not null && JsonSyntax.IsJsonType(type);
+
+    private HeadChange ChangeHeader(string name, string value) =>
         _isHeadFinal ? HeadChange.TooLate
         : Guest.Call.App?.Manifest.Boundary?.RefuseHeader(name) is { } reason
             ? throw new GuestFaultException(InvocationStatus.PermissionDenied, reason)

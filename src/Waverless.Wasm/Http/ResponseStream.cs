@@ -24,7 +24,7 @@ internal sealed class ResponseStream : IWaitReason, IDisposable
     {
         _guest = guest;
         guest.Call.CanRunAgain = false;
-        guest.Call.Request!.QuickCaller?.StartMonitoring();
+        guest.Call.Request?.QuickCaller?.StartMonitoring();
         _ended = CancellationTokenSource.CreateLinkedTokenSource(guest.Cancellation);
     }
 
@@ -152,7 +152,7 @@ internal sealed class ResponseStream : IWaitReason, IDisposable
             await node.ConfirmAsync(_ended.Token);
         }
 
-        await _guest.Call.Request!.Sink!.WriteAsync(type, head, part, _ended.Token);
+        await _guest.Call.Sink!.WriteAsync(type, head, part, _ended.Token);
     }
 
     private TimeSpan StallWait() =>

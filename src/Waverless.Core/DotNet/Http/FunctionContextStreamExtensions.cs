@@ -28,7 +28,9 @@ public static class FunctionContextStreamExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         return context.Payload.Reader is { } reader
-            ? RequestInput.OpenStored(context.Call) ?? new PayloadBody(context, reader)
+            ? context.Call.LoadedInput?.Stream
+                ?? RequestInput.OpenStored(context.Call)
+                ?? new PayloadBody(context, reader)
             : PipeReader.Create(context.Payload.Bytes).AsStream();
     }
 

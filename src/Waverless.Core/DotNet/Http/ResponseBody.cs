@@ -4,8 +4,8 @@ using Waverless.Invocations;
 namespace Waverless.Runtime;
 
 /// <summary>
-/// The body of a response that a function produces in parts. Each part is sent immediately if the HTTP
-/// caller waits for them. Otherwise, the parts are collected.
+/// The body of a response that a function produces in parts. Each part is sent immediately if an HTTP
+/// caller or a split run waits for them. Otherwise, the parts are collected.
 /// </summary>
 /// <param name="context">Context of the invocation.</param>
 /// <param name="contentType">Media type, unless the function sets another before the first part.</param>
@@ -18,7 +18,7 @@ internal sealed class ResponseBody(FunctionContext context, string? contentType)
     /// <summary>Size of a buffer up to which it does not count towards the node's budget.</summary>
     private const int UncountedBytesMax = 4 << 20;
 
-    private readonly IResponseSink? _sink = context.Call.Request?.Sink;
+    private readonly IResponseSink? _sink = context.Call.Sink;
     private readonly ArrayBufferWriter<byte> _collected = new();
     private PayloadBudget.Lease? _lease;
     private bool _hasStarted;

@@ -20,6 +20,8 @@ internal sealed class NodeSplitRuns(
 {
     private long _lastRun;
 
+    public required NodeShuffle Shuffle { get; init; }
+
     public required InputStores Inputs { get; init; }
 
     /// <inheritdoc cref="RunStore.HasEarlierRelease"/>

@@ -133,11 +133,7 @@ internal sealed class HistoryRecorder(
         if (payload.Reader is not null)
         {
             // A replay must not take the missing bytes of a stream for an empty body.
-            input = new(
-                default,
-                Math.Max(1, call.StoredInput?.Length ?? call.Request?.StreamBytes ?? input.Length),
-                input.ContentType
-            );
+            input = new(default, Math.Max(1, call.StreamBytes ?? input.Length), input.ContentType);
         }
 
         var output = HistoryPayload.OfResponse(

@@ -448,6 +448,20 @@ public sealed class Invocation : IStrand, IInvocationStart
         set => DetailsFor(value is not null)?.StoredInput = value;
     }
 
+    /// <summary>Maximum size of a streamed payload. An input that the node has loaded has no limit.</summary>
+    internal long StreamBytesMax => LoadedInput is null ? Function.Limits.Body : long.MaxValue;
+
+    /// <summary>Length of a streamed payload. Null if it is unknown.</summary>
+    internal long? StreamBytes =>
+        LoadedInput?.Stream?.Length ?? StoredInput?.Length ?? Request?.StreamBytes;
+
+    /// <summary>Receives the response in parts. Null if the runtime must collect the response.</summary>
+    internal IResponseSink? Sink
+    {
+        get => _details?.Sink ?? Request?.Sink;
+        set => DetailsFor(value is not null)?.Sink = value;
+    }
+
     /// <summary>Options of a manual replay. Null if the invocation is not a replay.</summary>
     internal Replay? Replay
     {
@@ -588,6 +602,8 @@ public sealed class Invocation : IStrand, IInvocationStart
 
         public KvBlobReader? StoredInput { get; set; }
 
+        public IResponseSink? Sink { get; set; }
+
         public Deadline ResponseDeadline { get; set; }
 
         public bool IsInsideMemoryTurn { get; set; }
@@ -603,7 +619,11 @@ public sealed class Invocation : IStrand, IInvocationStart
 /// <summary>An input that was read from the store in place of the payload of an event.</summary>
 /// <param name="Name">Names the input in the history, as UTF-8.</param>
 /// <param name="Payload">The input that the function has received.</param>
-internal sealed record LoadedInput(ReadOnlyMemory<byte> Name, Payload Payload);
+internal sealed record LoadedInput(ReadOnlyMemory<byte> Name, Payload Payload)
+{
+    /// <summary>The source of a payload that is a stream. It can be read synchronously. Or null.</summary>
+    public Stream? Stream { get; init; }
+}
 
 /// <summary>A function on another node that waits for an invocation.</summary>
 /// <param name="Address">Address of the function.</param>

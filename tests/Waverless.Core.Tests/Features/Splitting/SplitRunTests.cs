@@ -39,7 +39,7 @@ public sealed class SplitRunTests
     }
 
     [Fact]
-    public void An_empty_input_runs_each_share_without_lines()
+    public void An_empty_input_completes_each_share_without_lines()
     {
         WordCount.Declare(_sim.App("words"));
         _sim.Run(async () =>

@@ -16,6 +16,20 @@ public sealed class SplitSimulationTests(ITestOutputHelper output)
     ) => SimSeeds.Run(quick: 3, full: 100, seed => Simulate(seed, hasDatabase));
 
     [FullRunTheory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_map_that_is_not_deterministic_never_has_two_outputs_mixed(
+        bool hasDatabase,
+        bool isDurable
+    ) =>
+        SimSeeds.Run(
+            quick: 2,
+            full: 100,
+            seed => Simulate(seed, hasDatabase, isRandom: true, isDurable)
+        );
+
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void A_run_finishes_in_a_version_that_declares_drain(bool isUpload)
@@ -113,7 +127,12 @@ public sealed class SplitSimulationTests(ITestOutputHelper output)
         Assert.InRange(many / few, 0, 1.2);
     }
 
-    private static void Simulate(int seed, bool hasDatabase)
+    private static void Simulate(
+        int seed,
+        bool hasDatabase,
+        bool isRandom = false,
+        bool isDurable = false
+    )
     {
         var sim = new ClusterSim(seed, 3, hasDatabase ? loop => new SimDatabase(loop) : null)
         {
@@ -123,6 +142,15 @@ public sealed class SplitSimulationTests(ITestOutputHelper output)
         var random = sim.Loop.Random;
         var text = WordCount.Text(lines: 400, seed);
         var hasDeployed = false;
+        var scratch = FaultyScratch.AddTo(sim);
+        var lossesLeft = 3;
+        var app = new WatchedCount
+        {
+            IsRandom = isRandom,
+            IsDurable = isDurable,
+            HasChain = seed % 2 == 1,
+            Before = ComputeAsync,
+        };
         sim.Run(async () =>
         {
             await sim.DeployAsync(sim.Nodes[1], Version(partitions: 8));
@@ -134,10 +162,11 @@ public sealed class SplitSimulationTests(ITestOutputHelper output)
                 await InjectFaultAsync(round);
             }
 
+            var parts = 0;
             foreach (var name in (string[])["stored", "uploaded"])
             {
                 var run = await sim.Nodes[1].WaitAsync(name);
-                if (hasDeployed && run.State == SplitRunState.Failed)
+                if (hasDeployed && run.State == SplitRunState.Failed && !HasChanged(run))
                 {
                     Assert.StartsWith(
                         "The run began in version",
@@ -145,15 +174,25 @@ public sealed class SplitSimulationTests(ITestOutputHelper output)
                         StringComparison.Ordinal
                     );
                     Assert.Null(await sim.Nodes[1].GetAsync("words", $"count_{name}_0"));
+                    await app.ForgetAsync(sim, name);
                     await sim.ConvergedAsync();
                     await sim.Nodes[1].StartAsync(WordCount.StreamOf(text), name);
                     run = await sim.Nodes[1].WaitAsync(name);
                 }
 
-                await sim.Nodes[1].AssertCountedAsync(run, text);
+                if (HasChanged(run))
+                {
+                    await app.ForgetAsync(sim, name);
+                    continue;
+                }
+
+                parts += run.Stages[0].Done;
+                await app.AssertExactAsync(sim.Nodes[1], run, text);
                 Assert.All(run.Stages, stage => Assert.Equal(stage.Total, stage.Done));
             }
 
+            await app.AssertEffectsOnceAsync(sim, parts);
+            await FaultyScratch.AssertNoneLeftAsync(sim);
             Assert.Empty(await sim.Nodes[1].IntermediateKeysAsync());
         });
 
@@ -164,7 +203,7 @@ public sealed class SplitSimulationTests(ITestOutputHelper output)
                 case 0 when !hasDatabase:
                     await sim.JoinAsync(4 + round);
                     break;
-                case 1:
+                case 1 when !isRandom || seed % 2 == 0:
                     hasDeployed = true;
                     await sim.ConvergedAsync();
                     await sim.DeployAsync(sim.Nodes[1], Version(random.Next(1, 20)));
@@ -172,6 +211,7 @@ public sealed class SplitSimulationTests(ITestOutputHelper output)
                 default:
                     var victim = (uint)random.Next(2, 4);
                     sim.Crash(victim);
+                    LoseFiles(scratch[(int)victim - 1]);
                     await Task.Delay(TimeSpan.FromMilliseconds(random.Next(1_000)), sim.Loop.Clock);
                     await sim.BootAsync(victim);
                     break;
@@ -180,15 +220,34 @@ public sealed class SplitSimulationTests(ITestOutputHelper output)
 
         // The number of shares of a run is fixed at its start.
         TestApp Version(int partitions) =>
-            WordCount.Declare(
-                new("words"),
-                partitions,
-                shares: random.Next(1, 12),
-                before: ComputeAsync
-            );
+            app.Declare(new("words"), partitions, shares: random.Next(1, 12));
 
-        Task ComputeAsync(ScriptCall call) =>
-            Task.Delay(TimeSpan.FromMilliseconds(random.Next(400)), sim.Loop.Clock);
+        Task ComputeAsync(ScriptCall call)
+        {
+            if (call.Invocation.Function.Name != "map" && random.Next(4) == 0 && lossesLeft-- > 0)
+            {
+                LoseFiles(scratch[random.Next(scratch.Count)]);
+            }
+
+            return Task.Delay(TimeSpan.FromMilliseconds(random.Next(400)), sim.Loop.Clock);
+        }
+
+        bool HasChanged(SplitRun run) =>
+            isRandom
+            && !isDurable
+            && run.Error?.Contains("returned other lines", StringComparison.Ordinal) == true;
+
+        void LoseFiles(FaultyScratch files)
+        {
+            if (random.Next(3) == 0)
+            {
+                files.DeleteAll();
+            }
+            else
+            {
+                files.Damage(random, chance: 0.05);
+            }
+        }
     }
 
     private static double CountMessagesPerPart(int workers)

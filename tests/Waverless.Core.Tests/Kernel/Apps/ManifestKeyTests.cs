@@ -79,6 +79,9 @@ public sealed class ManifestKeyTests
         ["Split.content_type"] = "fns: {f: {split: {«content_type: text/csv»}}}",
         ["Split.separator"] = "fns: {f: {split: {content_type: text/csv«, separator: ';'»}}}",
         ["Split.content_encoding"] = "fns: {f: {split: {«content_encoding: gzip»}}}",
+        ["Split.durable_output"] = "fns: {f: {split: {«durable_output: true»}}}",
+        ["Gather.durable_output"] =
+            "fns: {f: {gather: {from: g«, durable_output: true»}}, g: {split: {}}}",
         ["Function.gather"] = "fns: {f: {«gather: {from: g}»}, g: {split: {}}}",
         ["Gather.from"] = "fns: {f: {gather: {from: g«g»}}, g: {split: {}}, gg: {split: {}}}",
         ["Gather.shares"] = "fns: {f: {gather: {from: g«, shares: 2»}}, g: {split: {}}}",

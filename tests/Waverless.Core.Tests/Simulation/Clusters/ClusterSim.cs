@@ -134,6 +134,9 @@ internal sealed class ClusterSim : IFaultTarget
     /// <summary>The partition settings on the disk of each node.</summary>
     public Dictionary<uint, Waverless.Apps.MemoryPartitionLayouts> Layouts { get; } = [];
 
+    /// <summary>The scratch files of each node, which also outlive a restart with a database.</summary>
+    public SortedDictionary<uint, Kv.IScratchFiles> Scratch { get; } = [];
+
     /// <summary>Running nodes by id.</summary>
     public SortedDictionary<uint, ClusterSimNode> Nodes { get; } = [];
 
@@ -225,6 +228,7 @@ internal sealed class ClusterSim : IFaultTarget
             Layouts[id] = new();
         }
 
+        Scratch.TryAdd(id, new Kv.MemoryScratchFiles());
         var node = new ClusterSimNode(this, id, disk);
         Nodes[id] = node;
         await node.StartAsync();

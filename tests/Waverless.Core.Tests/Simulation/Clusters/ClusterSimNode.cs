@@ -61,6 +61,7 @@ internal sealed class ClusterSimNode
                     ? [_runtime]
                     : [_runtime, _functions.Runtime(time, contexts)],
                 Bucket = sim.Bucket,
+                Scratch = sim.Scratch[id],
                 Contexts = contexts,
                 FindBucket = name => sim.FindBucket?.Invoke(name),
                 Threads = new SimThreads(Scheduler),

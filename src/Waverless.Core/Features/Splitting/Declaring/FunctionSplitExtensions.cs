@@ -16,6 +16,7 @@ public static class FunctionSplitExtensions
     /// <param name="contentType">See <see cref="SplitAttribute.ContentType"/>.</param>
     /// <param name="separator">See <see cref="SplitAttribute.Separator"/>.</param>
     /// <param name="contentEncoding">See <see cref="SplitAttribute.ContentEncoding"/>.</param>
+    /// <param name="durableOutput">See <see cref="SplitAttribute.DurableOutput"/>.</param>
     /// <exception cref="ArgumentException">A value is not valid.</exception>
     public static FunctionBuilder SplitsInput(
         this FunctionBuilder function,
@@ -26,7 +27,8 @@ public static class FunctionSplitExtensions
         string? key = null,
         string? contentType = null,
         string? separator = null,
-        string? contentEncoding = null
+        string? contentEncoding = null,
+        bool durableOutput = false
     )
     {
         var editor = EditorOf(function);
@@ -40,6 +42,7 @@ public static class FunctionSplitExtensions
             ContentType = contentType,
             Separator = separator,
             ContentEncoding = contentEncoding,
+            DurableOutput = durableOutput,
         };
         return Declare(function, split.FindError(), manifest => manifest with { Split = split });
     }
@@ -49,12 +52,14 @@ public static class FunctionSplitExtensions
     /// <param name="from">See <see cref="GatherAttribute.From"/>.</param>
     /// <param name="shares">See <see cref="GatherAttribute.Shares"/>.</param>
     /// <param name="output">See <see cref="GatherAttribute.Output"/>.</param>
+    /// <param name="durableOutput">See <see cref="GatherAttribute.DurableOutput"/>.</param>
     /// <exception cref="ArgumentException">A value is not valid.</exception>
     public static FunctionBuilder GathersFrom(
         this FunctionBuilder function,
         string from,
         int shares = FunctionGather.SharesDefault,
-        string? output = null
+        string? output = null,
+        bool durableOutput = false
     )
     {
         ArgumentNullException.ThrowIfNull(from);
@@ -63,6 +68,7 @@ public static class FunctionSplitExtensions
         {
             Shares = shares,
             Output = output is null ? null : editor.Parse(output).Pattern,
+            DurableOutput = durableOutput,
         };
         return Declare(function, gather.FindError(), manifest => manifest with { Gather = gather });
     }

@@ -10,7 +10,13 @@ namespace Waverless.Splitting;
 /// </summary>
 /// <remarks>
 /// <para>
-/// The function also runs for an empty share. Its partition key is the number of the share. The rules for
+/// The function does not run for an empty share, unless there is only one share. A <see cref="Stream"/> or
+/// <c>PipeReader</c> parameter reads a share of any size, also synchronously, within the function's timeout.
+/// Other parameters take a share up to the function's limit for bodies. A line without a tab arrives without
+/// a final carriage return.
+/// </para>
+/// <para>
+/// The function's partition key is the number of the share. The rules for
 /// parts in <c>SplitAttribute</c> also apply to shares, but the function cannot have an HTTP trigger. Host
 /// code can call the function with an input of its own, for example in a test.
 /// </para>
@@ -39,11 +45,17 @@ public sealed class GatherAttribute(string from) : Attribute, IFunctionMark
     /// </remarks>
     public string? Output { get; set; }
 
+    /// <summary>
+    /// Whether the store keeps a copy of each response that a further function gathers. Set this if the
+    /// function can return other lines for the same share. Default: false.
+    /// </summary>
+    public bool DurableOutput { get; set; }
+
     void IFunctionSetting.ApplyTo(SettingTarget target)
     {
         if (target.Nearer.Manifest.Gather is null)
         {
-            target.Function.GathersFrom(From, Shares, Output);
+            target.Function.GathersFrom(From, Shares, Output, DurableOutput);
         }
     }
 }

@@ -38,7 +38,7 @@ namespace Waverless.Splitting;
 /// </para>
 /// <para>
 /// The function can have no other trigger than HTTP, and no batches, debouncing, parking or partition key. A
-/// node runs two parts for each processor, unless the concurrency differs from 256. Parts and shares count
+/// node runs two parts for each processor, unless the concurrency differs from 256. Parts count
 /// toward the app's quota until their run ends.
 /// </para>
 /// </remarks>
@@ -102,6 +102,18 @@ public sealed class SplitAttribute : Attribute, IFunctionMark
     /// </remarks>
     public string? Key { get; set; }
 
+    /// <summary>
+    /// Whether the store keeps a copy of each response until the run ends. Set this if the function can
+    /// return other lines for the same input. Default: false.
+    /// </summary>
+    /// <remarks>
+    /// A response that another function gathers is a file on the node that has run the function. If that file
+    /// is lost and has no copy, the function runs again, and its messages are discarded. Other lines then
+    /// fail the run, unless no share has committed yet. A response also gets a copy if its invocation has
+    /// called a function, made an immediate commit or used its database transaction.
+    /// </remarks>
+    public bool DurableOutput { get; set; }
+
     void IFunctionSetting.ApplyTo(SettingTarget target)
     {
         if (target.Nearer.Manifest.Split is null)
@@ -114,7 +126,8 @@ public sealed class SplitAttribute : Attribute, IFunctionMark
                 Key,
                 ContentType,
                 Separator,
-                ContentEncoding
+                ContentEncoding,
+                DurableOutput
             );
         }
     }

@@ -105,6 +105,12 @@ internal sealed class PairInterceptor(IScratchFiles scratch) : IRunInterceptor
             await PresentGroupsAsync(call, task, task.Body, ct);
         }
 
+        if (next?.Gather is { Combiner: not null })
+        {
+            // The combiner receives the whole response.
+            call.Sink = null;
+        }
+
         var result = await rest.InvokeAsync(ct);
         if (IsJson(result) && (isGrouped || next is not null))
         {

@@ -8,7 +8,7 @@ using Waverless.Kv;
 namespace Waverless.Splitting;
 
 /// <summary>The code of the built-in function that advances runs. Each invocation is a transaction.</summary>
-internal sealed class RunCoordinator(InvocationHost host, CancellationToken ct)
+internal sealed class RunCoordinator(InvocationHost host, NodeShuffle shuffle, CancellationToken ct)
 {
     private readonly KvBatch _batch = new();
 
@@ -45,7 +45,28 @@ internal sealed class RunCoordinator(InvocationHost host, CancellationToken ct)
                 message.Task!.AddTo(_batch, MessageOptions.Default);
                 break;
             case RunMessageKind.Clean or RunMessageKind.CleanLate:
-                await CleanAsync(message);
+                await CleanAsync(message, SplitKeys.Slot(message.Run, message.Slot!.Value));
+                break;
+            case RunMessageKind.CleanFiles:
+                await host.ConfirmAsync(ct);
+                await shuffle.DeleteEverywhereAsync(message.Run.Token, ct);
+                await CleanAsync(message, SplitKeys.Outputs(message.Run));
+                break;
+            case RunMessageKind.Lost or RunMessageKind.Recomputed or RunMessageKind.Restarted:
+                if (
+                    await ReadAsync(message.Run.Name) is { IsActive: true } active
+                    && active.Id == message.Run
+                )
+                {
+                    await new OutputRecovery(host, _batch, ct).ApplyAsync(active, message);
+                }
+
+                break;
+            case RunMessageKind.Recompute:
+                await new OutputRecovery(host, _batch, ct).RecomputeAsync(message);
+                break;
+            case RunMessageKind.Restart:
+                await new OutputRecovery(host, _batch, ct).RestartAsync(message);
                 break;
             case RunMessageKind.FindStale:
                 await RemoveStaleAsync(message.Run);
@@ -134,8 +155,8 @@ internal sealed class RunCoordinator(InvocationHost host, CancellationToken ct)
         }
     }
 
-    /// <summary>Deletes one page of a slot's keys, and continues in another invocation.</summary>
-    private async ValueTask CleanAsync(RunMessage message)
+    /// <summary>Deletes one page of keys, and continues in another invocation.</summary>
+    private async ValueTask CleanAsync(RunMessage message, string prefix)
     {
         if (await new Publication(host, _batch, ct).SettlePageAsync(message))
         {
@@ -143,7 +164,6 @@ internal sealed class RunCoordinator(InvocationHost host, CancellationToken ct)
             return;
         }
 
-        var prefix = SplitKeys.Slot(message.Run, message.Slot!.Value);
         var partition = host.Layouts.Stored.IdOf(Encoding.UTF8.GetBytes(prefix + '-'));
         var page = await host.ScanAsync(
             partition,
@@ -163,7 +183,7 @@ internal sealed class RunCoordinator(InvocationHost host, CancellationToken ct)
         {
             message.AddTo(_batch);
         }
-        else if (message.Kind == RunMessageKind.Clean)
+        else if (message.Kind != RunMessageKind.CleanLate)
         {
             new RunMessage(RunMessageKind.Cleaned, message.Run).AddTo(_batch);
         }

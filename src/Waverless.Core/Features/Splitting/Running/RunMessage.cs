@@ -34,6 +34,18 @@ internal sealed record StageTask
     /// <summary>The first of the <see cref="SourceSlots"/>.</summary>
     public int FirstSourceSlot { get; init; }
 
+    /// <summary>Index of the task's step.</summary>
+    public int Step { get; init; }
+
+    /// <summary>The function whose responses the task gathers. Null for a part.</summary>
+    public string? Source { get; init; }
+
+    /// <summary>Number of shares of the task's step. Null for a part.</summary>
+    public int? Shares { get; init; }
+
+    /// <summary>The lost output for which the task runs again. Null for its first run.</summary>
+    public StageOutput? Replaces { get; init; }
+
     /// <summary>The step that gathers the response. Null if there is none.</summary>
     public RunStep? Next { get; init; }
 
@@ -60,9 +72,15 @@ internal sealed record StageTask
     public KvBatch AddTo(KvBatch batch, MessageOptions options)
     {
         var marker = KvKey.FromString(SplitKeys.Marker(this));
+        return Enqueue(batch.RequireAbsent(marker).Set(marker, []), options);
+    }
+
+    /// <summary>Adds the message that runs the task.</summary>
+    public KvBatch Enqueue(KvBatch batch, MessageOptions options)
+    {
         var payload = JsonSerializer.SerializeToUtf8Bytes(this, SplitJson.Default.StageTask);
         var inSlot = Run.Route(options, Slot.ToString(CultureInfo.InvariantCulture));
-        return batch.RequireAbsent(marker).Set(marker, []).Enqueue(Function, payload, inSlot);
+        return batch.Enqueue(Function, payload, inSlot);
     }
 }
 
@@ -98,6 +116,24 @@ internal enum RunMessageKind
 
     /// <summary>To the run: find the outputs that earlier runs with more shares have left.</summary>
     FindStale = 21,
+
+    /// <summary>To the run: a share has found that outputs are lost.</summary>
+    Lost = 30,
+
+    /// <summary>To a slot: run the task of a lost output again.</summary>
+    Recompute = 31,
+
+    /// <summary>To the run: a lost output has a new file.</summary>
+    Recomputed = 32,
+
+    /// <summary>To a slot: an output has changed, so the slot's share must start again.</summary>
+    Restart = 33,
+
+    /// <summary>To the run: a share can no longer commit a result of the earlier output.</summary>
+    Restarted = 34,
+
+    /// <summary>To the run: remove its files and their keys, and report that like a slot.</summary>
+    CleanFiles = 35,
 }
 
 /// <summary>What a cleanup does with staged responses. The values are part of the stored format.</summary>
@@ -120,7 +156,10 @@ internal sealed record RunMessage(RunMessageKind Kind, RunId Run)
     public long? InputBytes { get; init; }
 
     /// <summary>Bytes that a task has produced for each share of the next step.</summary>
-    public int[]? ShareBytes { get; init; }
+    public long[]? ShareBytes { get; init; }
+
+    /// <summary>The files that the message is about. Null if there are none.</summary>
+    public OutputReport? Report { get; init; }
 
     public RunFailure? Failure { get; init; }
 
@@ -152,7 +191,12 @@ internal sealed record RunMessage(RunMessageKind Kind, RunId Run)
     public KvBatch AddTo(KvBatch batch, MessageOptions? options = null)
     {
         var isForSlot =
-            Kind is RunMessageKind.Open or RunMessageKind.Clean or RunMessageKind.CleanLate;
+            Kind
+            is RunMessageKind.Open
+                or RunMessageKind.Clean
+                or RunMessageKind.CleanLate
+                or RunMessageKind.Recompute
+                or RunMessageKind.Restart;
         var key = isForSlot ? Slot!.Value.ToString(CultureInfo.InvariantCulture) : Run.Name;
         var routed = Run.Route(options ?? MessageOptions.Default, key) with
         {

@@ -21,6 +21,7 @@ internal readonly struct RunProgress(
                 break;
             case RunMessageKind.Done:
                 AddResult(message);
+                message.Report?.Outputs[0].AddTo(batch, run.Id, message.Report.Step);
                 Count(message.ShareBytes);
                 Advance();
                 break;
@@ -92,7 +93,7 @@ internal readonly struct RunProgress(
         }
     }
 
-    private void Count(int[]? shareBytes)
+    private void Count(long[]? shareBytes)
     {
         var step = run.Steps[run.Current];
         run.Steps[run.Current] = step with { Done = step.Done + 1 };
@@ -176,6 +177,12 @@ internal readonly struct RunProgress(
         {
             run.SlotsLeft++;
             new RunMessage(RunMessageKind.FindStale, run.Id).AddTo(batch);
+        }
+
+        if (run is { Format: RunFormat.Files, Steps.Length: > 1 })
+        {
+            run.SlotsLeft++;
+            new RunMessage(RunMessageKind.CleanFiles, run.Id).AddTo(batch);
         }
     }
 

@@ -146,6 +146,9 @@ internal sealed class RunRecord
             Bytes = bytes,
             SourceSlots = step == 0 ? null : SlotCountOf(step - 1),
             FirstSourceSlot = step == 1 ? FirstSlot : 0,
+            Step = step,
+            Source = step == 0 ? null : Steps[step - 1].Function,
+            Shares = step == 0 ? null : Steps[step].Total,
             Next = Steps.ElementAtOrDefault(step + 1),
             Output = Steps[step].Output is { } pattern
                 ? SplitKeys.Output(pattern, Id.Name, number)

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
@@ -32,7 +30,10 @@ internal sealed class SplitInterceptor(NodeSplitRuns runs) : IRunInterceptor
                 ),
                 (var first, { } cause) when call.Address.Function == SplitKeys.SplitterOf(first) =>
                     await Wait(host, SplitStoredAsync(host, first, cause, ct)),
-                (_, { } cause) => await Wait(host, new RunCoordinator(host, ct).RunAsync(cause)),
+                (_, { } cause) => await Wait(
+                    host,
+                    new RunCoordinator(host, runs.Shuffle, ct).RunAsync(cause)
+                ),
             };
         }
         catch (InvocationRefusedException refused)
@@ -53,7 +54,7 @@ internal sealed class SplitInterceptor(NodeSplitRuns runs) : IRunInterceptor
         }
     }
 
-    private static async ValueTask<InvocationResult> RunTaskAsync(
+    private async ValueTask<InvocationResult> RunTaskAsync(
         RunChain rest,
         EventRecord message,
         CancellationToken ct
@@ -83,27 +84,31 @@ internal sealed class SplitInterceptor(NodeSplitRuns runs) : IRunInterceptor
 
         rest.Run.Attach(task);
         call.LoadedQuery = RunParameters.QueryOf(task);
-        var stage = new StageInvocation(host, task, ct);
+        using var stage = new StageInvocation(host, task, runs, ct);
         if (await Wait(host, stage.LoadAsync()) is not { } input)
         {
             return InvocationResult.Completed();
         }
 
-        var name = string.Create(CultureInfo.InvariantCulture, $"{task.Run.Name}/{task.Number}");
-        call.LoadedInput = new(Encoding.UTF8.GetBytes(name), Payload.From(input));
-
         InvocationResult result;
-        call.Present(message with { Payload = input });
+        call.LoadedInput = input;
+        call.Present(message with { Payload = input.Payload.Bytes.First });
+        call.KeepInput(input.Payload);
+        call.Sink = stage.Sink;
+
+        // Middleware cannot give a stream to the function a second time.
+        call.CanRunAgain &= input.Stream is null;
         try
         {
             result = await rest.InvokeAsync(ct);
         }
         finally
         {
+            call.Sink = null;
             call.Present(message);
         }
 
-        return result.IsCompleted ? await Wait(host, stage.StoreAsync(result)) : result;
+        return await Wait(host, stage.StoreAsync(result));
     }
 
     private async ValueTask<InvocationResult> SplitStoredAsync(

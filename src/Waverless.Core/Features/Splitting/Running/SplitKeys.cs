@@ -50,7 +50,14 @@ internal static class SplitKeys
 
     /// <summary>Returns the key that is empty while a task is open, and not empty after its commit.</summary>
     public static string Marker(StageTask task) =>
-        Invariant($"{Slot(task.Run, task.Slot)}{task.Function}/{task.Number}");
+        Marker(task.Run, task.Slot, task.Function, task.Number);
+
+    /// <inheritdoc cref="Marker(StageTask)"/>
+    public static string Marker(RunId run, int slot, string function, int number) =>
+        Invariant($"{Slot(run, slot)}{function}/{number}");
+
+    /// <summary>Returns the prefix of the keys that locate a run's files, in the run's partition.</summary>
+    public static string Outputs(RunId run) => $"~split/{run.Name}/{run.Token}.files/";
 
     /// <summary>Returns the prefix of the input that one slot has for a task.</summary>
     public static string Input(RunId run, int slot, string function, int number) =>

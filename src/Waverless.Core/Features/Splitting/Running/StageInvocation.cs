@@ -1,41 +1,132 @@
 using System.Buffers;
+using System.Globalization;
+using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
-using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Runtime;
 
 namespace Waverless.Splitting;
 
 /// <summary>Loads the input of a task for its function, and commits the function's response.</summary>
-internal sealed class StageInvocation(InvocationHost host, StageTask task, CancellationToken ct)
+/// <remarks>A task that <see cref="StageTask.Replaces"/> an output commits nothing.</remarks>
+internal sealed class StageInvocation(
+    InvocationHost host,
+    StageTask task,
+    NodeSplitRuns runs,
+    CancellationToken ct
+) : IDisposable
 {
-    private const int ConcurrentReadsMax = 64;
+    /// <summary>Size above which a .NET function that can read a stream gets its share as one.</summary>
+    private const int LoadedBytesMax = 1 << 20;
 
     private readonly KvKey _marker = KvKey.FromString(SplitKeys.Marker(task));
     private readonly KvBatch _batch = new();
+    private readonly TaskFile _file = new(host, runs.Shuffle, task);
+    private readonly ResultWriter? _result =
+        task is { Format: RunFormat.Files, Replaces: null } && ResultWriter.Receives(task)
+            ? new(host, task)
+            : null;
+    private ShareStream? _share;
+    private EndedTask? _ended;
 
-    private int ValueBytesMax => host.Run.Commits.Limits.ValueBytesMax;
+    /// <summary>Receives the parts of the response. Null if the runtime must collect them.</summary>
+    public IResponseSink? Sink => task.Format == RunFormat.Files ? Response : null;
 
-    /// <summary>Returns the input. Null if the function must not run.</summary>
-    public async ValueTask<ReadOnlyMemory<byte>?> LoadAsync()
+    private StageResponse Response => field ??= new(WriteAsync);
+
+    private long BodyMax => host.Run.Function.Manifest.Limits.Body;
+
+    private MessageOptions Inherited =>
+        new()
+        {
+            Baggage = host.Run.Call.Inherited.Baggage,
+            FairnessKey = host.Run.Call.FairnessKey,
+        };
+
+    /// <summary>Returns the input. Null if the task has ended without its function.</summary>
+    public async ValueTask<LoadedInput?> LoadAsync()
     {
-        var marker = await host.GetAsync(_marker, new ArrayBufferWriter<byte>(), ct);
-        if (marker is not { Found: true, Length: 0 })
+        var value = new ArrayBufferWriter<byte>();
+        var marker = await host.GetAsync(_marker, value, ct);
+        if (!marker.Found || (marker.Length > 0 && task.Replaces is null))
         {
             return null;
         }
 
         _batch.RequireRevision(_marker, marker.Number);
-        var bodyMax = host.Run.Function.Manifest.Limits.Body;
-        if (task.Bytes > bodyMax)
+        if (task.Replaces is not null)
         {
-            var advice = task.SourceSlots is null
-                ? "Raise"
-                : "Raise the number of shares if it has many keys, or";
-            await FailRunAsync(
-                $"The input has {task.Bytes} bytes; expected at most {bodyMax}. {advice} 'limits: body'."
-            );
+            host.Run.DiscardsEffects = true;
+            _ended = JsonSerializer.Deserialize(value.WrittenSpan, ShuffleJson.Default.EndedTask)!;
+            if (_ended.Kept is { } kept)
+            {
+                await _file.RestoreAsync(kept, ct);
+                await ReportRecomputedAsync();
+                return null;
+            }
+        }
+
+        return task is { Format: RunFormat.Files, Step: > 0 }
+            ? await LoadShareAsync()
+            : await LoadWholeAsync();
+    }
+
+    /// <summary>Commits the response with the end of the task, unless the attempt has failed.</summary>
+    public async ValueTask<InvocationResult> StoreAsync(InvocationResult result)
+    {
+        // The function can have caught the exception of a read.
+        await ThrowIfShareFailedAsync();
+        if (!result.IsCompleted)
+        {
+            return result;
+        }
+
+        if (result.HttpStatus >= 400)
+        {
+            // The run needs the output of each task, so an error cannot commit.
+            return ErrorResponses.ToFailure(host.Run.Call, result);
+        }
+
+        if (_share is { Position: 0 } && _share.Length > BodyMax)
+        {
+            // The function may have looked for its input in the empty payload of its event.
+            await FailTooLargeAsync(_share.Length);
+            return InvocationResult.Completed();
+        }
+
+        var body = BodyOf(result);
+        if (task.Format == RunFormat.Values)
+        {
+            await CommitValuesAsync(body);
+            return result;
+        }
+
+        await Response.CompleteAsync(body, ct);
+        _file.Complete();
+        if (task.Replaces is not null)
+        {
+            await ReportRecomputedAsync();
+            return InvocationResult.Completed();
+        }
+
+        await CommitResponseAsync();
+        return result;
+    }
+
+    public void Dispose()
+    {
+        _share?.Dispose();
+        _file.Dispose();
+        _result?.Dispose();
+    }
+
+    private async ValueTask<LoadedInput?> LoadWholeAsync()
+    {
+        if (task.Bytes > BodyMax)
+        {
+            await FailTooLargeAsync(task.Bytes);
             return null;
         }
 
@@ -44,141 +135,104 @@ internal sealed class StageInvocation(InvocationHost host, StageTask task, Cance
             var part = await PartLoader.LoadAsync(host, task, ct);
             if (part.Error is null)
             {
-                return part.Bytes;
+                return InputOf(Payload.From(part.Bytes));
             }
 
             await FailRunAsync(part.Error);
             return null;
         }
 
-        var entries = await ReadEntriesAsync();
-        var foundBytes = entries.Sum(entry => (long)entry.Value.Length);
-        if (foundBytes != task.Bytes)
+        if (await new StoredValues(host, task, _batch, ct).LoadAsync() is { } input)
         {
-            // If the keys are missing because the run is ending, the coordinator ignores the message.
-            await FailRunAsync(
-                $"The store has {foundBytes} of the input's {task.Bytes} bytes. Start the run again."
-            );
+            return InputOf(Payload.From(input));
+        }
+
+        // If the keys are missing because the run is ending, the coordinator ignores the message.
+        await FailRunAsync(
+            $"The store does not have all of the input's {task.Bytes} bytes. Start the run again."
+        );
+        return null;
+    }
+
+    private async ValueTask<LoadedInput?> LoadShareAsync()
+    {
+        var sources = await ShareSources.LoadAsync(host, task, ct);
+        var traits = host.Run.Function.App.Traits;
+        var readsStream =
+            traits.StreamReaders.Contains(task.Function)
+            && (traits.Kind == InstanceKind.Managed || !host.Run.Call.Function.Gather!.IsGrouped);
+        if (sources.Bytes > BodyMax && !readsStream)
+        {
+            await FailTooLargeAsync(sources.Bytes);
             return null;
         }
 
-        if (task.SourceSlots is null)
+        _share = new(runs.Shuffle, task, sources, host.Run.Waiter);
+        if (sources.Bytes == 0 && task.Shares > 1)
         {
-            entries.ForEach(entry => _batch.Delete(entry.Key));
+            await StoreAsync(InvocationResult.Completed());
+            return null;
         }
 
-        return Concatenate(entries);
+        // The traits of a guest show only that it can read a stream, and not that it does.
+        var isCertain = readsStream && traits.Kind == InstanceKind.Managed;
+        if (sources.Bytes > BodyMax || (isCertain && sources.Bytes > LoadedBytesMax))
+        {
+            var reader = PipeReader.Create(_share, new(bufferSize: ShuffleFile.BlockBytesMax));
+            return InputOf(Payload.From(reader)) with { Stream = _share };
+        }
+
+        try
+        {
+            return InputOf(Payload.From(await _share.ReadAllAsync(ct)));
+        }
+        catch (InvocationRefusedException)
+        {
+            await ThrowIfShareFailedAsync();
+            throw;
+        }
     }
 
-    /// <summary>Commits the response with the end of the task.</summary>
-    public async ValueTask<InvocationResult> StoreAsync(InvocationResult result)
+    private LoadedInput InputOf(Payload payload)
     {
-        if (result.HttpStatus >= 400)
-        {
-            // The run needs the output of each task, so an error cannot commit.
-            return ErrorResponses.ToFailure(host.Run.Call, result);
-        }
-
-        var response = BodyOf(result);
-        if (task is { Format: RunFormat.Values, Next: null, Output: null } && !response.IsEmpty)
-        {
-            await FailRunAsync(
-                "Nothing receives the function's response. Add a function that gathers it, or an output."
-            );
-            return InvocationResult.Completed();
-        }
-
-        using var staged = new ResultWriter(host, task);
-        ResultPiece? piece = null;
-        if (task.Format == RunFormat.Files && ResultWriter.Receives(task))
-        {
-            await staged.WriteAsync(response, ct);
-            piece = await staged.CompleteAsync(_batch, ct);
-        }
-        else if (task.Output is { } output)
-        {
-            await AddOutputAsync(KvKey.FromString(output), response);
-        }
-
-        var shareBytes = task.Next is { } next ? AddShares(next, response.Span) : null;
-        await CommitAsync(
-            new(RunMessageKind.Done, task.Run)
-            {
-                Slot = task.Slot,
-                Number = task.Number,
-                Result = piece,
-                ShareBytes = shareBytes,
-            }
-        );
-        return result;
+        var name = string.Create(CultureInfo.InvariantCulture, $"{task.Run.Name}/{task.Number}");
+        return new(Encoding.UTF8.GetBytes(name), payload);
     }
 
-    private async ValueTask<List<KvEntry>> ReadEntriesAsync()
+    private async ValueTask ThrowIfShareFailedAsync()
     {
-        // The values never change, so the transaction does not have to check them.
-        if (task.SourceSlots is not { } count)
+        if (_share?.Failure is not { } failure)
         {
-            return await ReadSlotAsync(
-                task.Slot,
-                (partition, range) => host.ScanAsync(partition, range, isDetached: true, ct)
+            return;
+        }
+
+        var store = OpenStore();
+        if (_share.Failed is { } cursor)
+        {
+            new LossReport(runs.Shuffle, store, task, Inherited).Start(cursor);
+        }
+        else if (
+            (await store.ReadAsync(task.Run.Name, ct)).Run is not { IsActive: true } run
+            || run.Id != task.Run
+        )
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.Unavailable,
+                "The run has ended."
             );
         }
 
-        // A share can start before the commits of its own partition are durable, and thus visible.
-        await host.ConfirmAsync(ct);
-        var entries = new List<KvEntry>();
-        var foundBytes = 0L;
-        var groups = SplitKeys.Slots(task.FirstSourceSlot, count).Chunk(ConcurrentReadsMax);
-        foreach (var slots in groups.TakeWhile(_ => foundBytes < task.Bytes))
-        {
-            var reads = slots.Select(slot => ReadSlotAsync(slot, ScanStoreAsync));
-            var found = new KvPage([.. (await reads.AllEndedAsync()).SelectMany(one => one)], null);
-            host.Run.Traffic.RecordRead(found);
-            entries.AddRange(found.Entries);
-            foundBytes += found.Entries.Sum(entry => (long)entry.Value.Length);
-        }
-
-        return entries;
+        throw failure;
     }
 
-    // The host allows one operation at a time, so each read would wait for a busy node in turn.
-    private ValueTask<KvPage> ScanStoreAsync(PartitionId partition, KvRange range) =>
-        host.Run.Commits.Engine.ScanAsync(partition, range, new() { Meter = host.Run }, ct);
-
-    private async Task<List<KvEntry>> ReadSlotAsync(
-        int slot,
-        Func<PartitionId, KvRange, ValueTask<KvPage>> scan
-    )
+    private ValueTask WriteAsync(ReadOnlyMemory<byte> part, CancellationToken cancellation)
     {
-        var entries = new List<KvEntry>();
-        var prefix = SplitKeys.Input(task.Run, slot, task.Function, task.Number);
-        var partition = host.Layouts.Stored.IdOf(Encoding.UTF8.GetBytes(prefix));
-        for (KvRange? rest = KvRange.Prefix(prefix); rest is { } range; )
+        if (task.Next is not null)
         {
-            var page = await scan(partition, range);
-            entries.AddRange(page.Entries);
-            rest = page.Next is { } next ? range.ContinueAt(next) : null;
+            _file.Write(part.Span);
         }
 
-        return entries;
-    }
-
-    /// <summary>Joins the values in the order of the tasks that have produced them.</summary>
-    private byte[] Concatenate(List<KvEntry> entries)
-    {
-        entries.Sort(static (one, other) => SourceOf(one).SequenceCompareTo(SourceOf(other)));
-        var input = GC.AllocateUninitializedArray<byte>((int)task.Bytes);
-        var position = 0;
-        foreach (var entry in entries)
-        {
-            entry.Value.CopyTo(input.AsMemory(position));
-            position += entry.Value.Length;
-        }
-
-        return input;
-
-        static ReadOnlySpan<byte> SourceOf(KvEntry entry) =>
-            entry.Key.Span[entry.Key.Span.LastIndexOf((byte)'/')..];
+        return _result?.WriteAsync(part, cancellation) ?? default;
     }
 
     private ReadOnlyMemory<byte> BodyOf(in InvocationResult result)
@@ -201,37 +255,96 @@ internal sealed class StageInvocation(InvocationHost host, StageTask task, Cance
         };
     }
 
-    private int[] AddShares(RunStep next, ReadOnlySpan<byte> lines)
+    private async ValueTask CommitResponseAsync()
     {
-        var shares = Shuffle.Divide(lines, next.Total!.Value);
-        foreach (var (number, share) in shares.Index())
+        var kept = KeptOutput.IsNeeded(host.Run) ? _file.File : null;
+        if (kept is not null)
         {
-            if (share is not null)
-            {
-                var prefix = SplitKeys.Input(task.Run, task.Slot, next.Function, number);
-                _batch.AddInput(prefix, task.Number, share.WrittenSpan, ValueBytesMax);
-            }
+            await _file.KeepAsync(_batch, ct);
         }
 
-        return Array.ConvertAll(shares, share => share?.WrittenCount ?? 0);
+        var report = Done() with
+        {
+            Result = _result is null ? null : await _result.CompleteAsync(_batch, ct),
+            ShareBytes = _file.ShareBytes,
+            Report = _file.File is null ? null : _file.Report,
+        };
+        await CommitAsync(report, kept);
     }
 
-    private async ValueTask AddOutputAsync(KvKey key, ReadOnlyMemory<byte> response)
+    private async ValueTask CommitValuesAsync(ReadOnlyMemory<byte> response)
     {
-        if (response.Length <= ValueBytesMax)
+        if (task is { Next: null, Output: null } && !response.IsEmpty)
         {
-            _batch.Set(key, response.Span);
+            await FailRunAsync(
+                "Nothing receives the function's response. Add a function that gathers it, or an output."
+            );
             return;
         }
 
-        await using var writer = await host.OpenBlobWriteAsync(key, ct);
-        await writer.WriteAsync(response, ct);
-        _batch.SetBlob(await writer.CompleteAsync(ct));
+        var values = new StoredValues(host, task, _batch, ct);
+        if (task.Output is { } output)
+        {
+            await values.AddOutputAsync(KvKey.FromString(output), response);
+        }
+
+        var shareBytes = task.Next is { } next ? values.AddShares(next, response.Span) : null;
+        await CommitAsync(Done() with { ShareBytes = shareBytes }, kept: null);
     }
 
-    private ValueTask FailRunAsync(string error) => CommitAsync(RunMessage.Failed(task, error));
+    private RunMessage Done() =>
+        new(RunMessageKind.Done, task.Run) { Slot = task.Slot, Number = task.Number };
 
-    // The condition on the marker fails if the run has ended meanwhile. The batch then has no effect.
-    private async ValueTask CommitAsync(RunMessage report) =>
-        await host.CommitAsync(report.AddTo(_batch.Set(_marker, "done"u8)), ct);
+    private ValueTask ReportRecomputedAsync()
+    {
+        var sizes = _file.ShareBytes;
+        var report = _file.Report with
+        {
+            Replaced = task.Replaces,
+            Growth =
+            [
+                .. _ended!.ShareBytes!.Select((first, share) => (sizes?[share] ?? 0) - first),
+            ],
+        };
+        var message = new RunMessage(RunMessageKind.Recomputed, task.Run) { Report = report };
+        return OpenStore().SendAsync(message, Inherited, ct);
+    }
+
+    private ValueTask FailTooLargeAsync(long bytes)
+    {
+        var advice = task.SourceSlots is null
+            ? "Raise"
+            : "A function that reads its share as a stream has no limit. "
+                + "Raise the number of shares if it has many keys, or";
+        return FailRunAsync(
+            $"The input has {bytes} bytes; expected at most {BodyMax}. {advice} 'limits: body'."
+        );
+    }
+
+    private ValueTask FailRunAsync(string error) =>
+        task.Replaces is null
+            ? CommitAsync(RunMessage.Failed(task, error), kept: null)
+            : OpenStore().SendAsync(RunMessage.Failed(task, error), Inherited, ct);
+
+    private async ValueTask CommitAsync(RunMessage report, ShuffleFile? kept)
+    {
+        var ended = new EndedTask(task, _share?.Length == 0, _file.ShareBytes, kept);
+        _batch.SetRecord(_marker, ended, ShuffleJson.Default.EndedTask);
+        if (!(await host.CommitAsync(report.AddTo(_batch), ct)).IsCommitted)
+        {
+            // The next attempt reads from the marker whether the task is still needed.
+            throw new InvocationRefusedException(
+                InvocationStatus.Unavailable,
+                "The run has ended, or the input has changed, while the function was running."
+            );
+        }
+    }
+
+    private RunStore OpenStore()
+    {
+        var app = host.Run.Function.App;
+        var store = runs.StoreOf(app, app.Manifest.Find(task.Run.Function)!, task.Run.Tenant);
+        store.IsForEvent = true;
+        return store;
+    }
 }

@@ -202,6 +202,11 @@ internal static class ManifestText
             Line(text, $"pairs {function.Gather.IsGrouped} {function.Gather.Combiner}");
         }
 
+        if (function is { Split.DurableOutput: true } or { Gather.DurableOutput: true })
+        {
+            Line(text, $"durable_output");
+        }
+
         if (function.AllKeys is { } set)
         {
             Line(text, $"all keys {set}{(set.IsAcross ? " across" : "")}");

@@ -145,10 +145,11 @@ internal static class ManifestKeys
         "content_type",
         "separator",
         "content_encoding",
+        "durable_output",
     ];
 
     public static ImmutableArray<string> Gather { get; } =
-    ["from", "shares", "output", "grouped", "combine"];
+    ["from", "shares", "output", "grouped", "combine", "durable_output"];
 
     public static ImmutableArray<string> Tool { get; } = ["name", "description", "task"];
 

@@ -26,6 +26,7 @@ internal static class StageReader
             ContentType = scalars.Text(fields["content_type"], "a content type such as text/csv"),
             Separator = scalars.Text(fields["separator"], "the character between fields"),
             ContentEncoding = scalars.Text(fields["content_encoding"], "gzip, deflate or br"),
+            DurableOutput = scalars.Word(fields["durable_output"], "false", "true") == 1,
         };
         Report(context, entry, split.FindError());
         return split;
@@ -53,6 +54,7 @@ internal static class StageReader
             Output = ReadPattern(context, fields["output"]),
             IsGrouped = context.Scalars.Word(fields["grouped"], "false", "true") == 1,
             Combiner = context.Scalars.Text(fields["combine"], "the name of a function"),
+            DurableOutput = context.Scalars.Word(fields["durable_output"], "false", "true") == 1,
         };
         Report(context, entry, gather.FindError());
         return gather;

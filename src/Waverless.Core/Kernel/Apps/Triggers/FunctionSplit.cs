@@ -54,6 +54,9 @@ internal sealed record FunctionSplit
             ? ""
             : $" {ContentType}/{Separator}/{ContentEncoding}";
 
+    /// <summary>Whether the store keeps a copy of each response that a function gathers.</summary>
+    public bool DurableOutput { get; init; }
+
     /// <summary>Returns the number of partitions of an app that declares none.</summary>
     /// <remarks>With several partitions, an ordering key would move a message away from its data.</remarks>
     public static int DefaultPartitionsOf(ImmutableArray<FunctionManifest> functions) =>
@@ -129,6 +132,9 @@ internal sealed record FunctionGather(string From)
 
     /// <summary>The function that combines each response of <see cref="From"/>. Null for none.</summary>
     public string? Combiner { get; init; }
+
+    /// <inheritdoc cref="FunctionSplit.DurableOutput"/>
+    public bool DurableOutput { get; init; }
 
     /// <inheritdoc cref="FunctionSplit.FindError"/>
     public string? FindError() =>

@@ -1,6 +1,6 @@
 namespace Waverless.Invocations;
 
-/// <summary>Sends the response of a function to an HTTP caller while the function is still running.</summary>
+/// <summary>Sends the response of a function to its receiver while the function is still running.</summary>
 internal interface IResponseSink
 {
     /// <summary>Whether the response is known to have parts.</summary>

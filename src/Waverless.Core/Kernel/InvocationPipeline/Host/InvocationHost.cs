@@ -244,6 +244,7 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     )
     {
         run.ThrowIfDryRun("calls another function");
+        run.BeginLastingEffect();
         var hash = FrozenHash.Of(function.App, function.Function);
         run.Function.Relations?.RecordCall(hash, function, partitionKey, run.Call.PartitionKey);
         run.Function.Profile?.RecordCall(hash, FrozenHash.Of(function.App), run.MicrosSinceBegin);
@@ -433,7 +434,8 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
             }
         }
 
-        return run.IsAtomic && ErrorResponses.RollsBack(run, result)
+        var isDiscarded = run.DiscardsEffects && result.IsCompleted;
+        return run.IsAtomic && (isDiscarded || ErrorResponses.RollsBack(run, result))
             ? RollBackAsync(result)
             : CommitUnlessFailedAsync(result);
     }

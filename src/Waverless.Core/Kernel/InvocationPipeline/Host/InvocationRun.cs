@@ -176,6 +176,16 @@ internal sealed class InvocationRun : IFetchMeter, IDisposable
 
     public bool HasEnded { get; private set; }
 
+    /// <summary>Whether the run repeats one that has committed, and must leave no effects.</summary>
+    public bool DiscardsEffects
+    {
+        get => _rare?.DiscardsEffects ?? false;
+        set => Rare.DiscardsEffects = value;
+    }
+
+    /// <summary>Whether the run has made a call or an immediate commit, which no rollback undoes.</summary>
+    public bool HasLastingEffects { get; private set; }
+
     /// <summary>Why the run cannot use its app or tenant after an import or erasure began, or null.</summary>
     public string? ClosedReason =>
         Commits.Lockouts.WereUsed
@@ -438,6 +448,21 @@ internal sealed class InvocationRun : IFetchMeter, IDisposable
         {
             throw CommitFailures.ToException(failure);
         }
+    }
+
+    /// <exception cref="InvocationRefusedException">The run <see cref="DiscardsEffects"/>.</exception>
+    public void BeginLastingEffect()
+    {
+        if (DiscardsEffects)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.NotCallable,
+                $"'{Call.Address}' runs again for its lost output, and unlike its first run makes a call or "
+                    + "an immediate commit. Set DurableOutput or 'durable_output: true'."
+            );
+        }
+
+        HasLastingEffects = true;
     }
 
     public void AddFetched(long bytes) => Interlocked.Add(ref Rare.FetchedBytes, bytes);

@@ -165,6 +165,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
         CancellationToken ct
     )
     {
+        run.BeginLastingEffect();
         run.Carried?.Drop();
         var commit = run.Permissions.OwnKey.Guard(batch.Commit, isOneCommit: false);
         run.ThrowIfLockLost();

@@ -29,6 +29,8 @@ internal sealed class RareState
 
     public TimeSpan IdleTime { get; set; }
 
+    public bool DiscardsEffects { get; set; }
+
     public T? Find<T>()
         where T : class => FindIn<T>(Attached);
 

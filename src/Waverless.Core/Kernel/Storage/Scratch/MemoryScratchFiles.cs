@@ -8,7 +8,12 @@ internal sealed class MemoryScratchFiles : IScratchFiles
         StringComparer.Ordinal
     );
 
-    public Stream Create(string group, string name) => new NewFile(this, group, name);
+    public Stream Create(string group, string name)
+    {
+        using var locked = _lock.EnterScope();
+        _groups.TryAdd(group, new(StringComparer.Ordinal));
+        return new NewFile(this, _groups[group], name);
+    }
 
     public Stream? OpenRead(string group, string name)
     {
@@ -32,14 +37,18 @@ internal sealed class MemoryScratchFiles : IScratchFiles
         _groups.Remove(group);
     }
 
-    private void Add(string group, string name, byte[] bytes)
+    // As in a folder, a file disappears if its group is deleted while the file is open.
+    private void Add(Dictionary<string, byte[]> group, string name, byte[] bytes)
     {
         using var locked = _lock.EnterScope();
-        _groups.TryAdd(group, new(StringComparer.Ordinal));
-        _groups[group][name] = bytes;
+        group[name] = bytes;
     }
 
-    private sealed class NewFile(MemoryScratchFiles files, string group, string name) : MemoryStream
+    private sealed class NewFile(
+        MemoryScratchFiles files,
+        Dictionary<string, byte[]> group,
+        string name
+    ) : MemoryStream
     {
         protected override void Dispose(bool disposing)
         {
