@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Tenancy;
 
 namespace Waverless.Splitting;
 
@@ -8,12 +9,6 @@ internal sealed class SplitExpansion(int processors) : IDeploymentRule
 {
     private const KeyOperations Everything =
         KeyOperations.Get | KeyOperations.Set | KeyOperations.Delete;
-
-    private static readonly KeyPatternGrant Intermediate = Grant(
-        SplitKeys.Intermediate,
-        Everything,
-        placeholder: 0
-    );
 
     // Each invocation holds its input in memory. The second one loads while the first computes.
     private int ConcurrencyDefault => 2 * processors;
@@ -58,10 +53,10 @@ internal sealed class SplitExpansion(int processors) : IDeploymentRule
         FunctionManifest stage
     )
     {
-        var grants = stage.Kvs.Add(Intermediate);
+        var grants = stage.Kvs.Add(IntermediateOf(app));
         if (stage.Gather?.Output is { } output)
         {
-            grants = grants.Add(Grant(output, KeyOperations.Set, placeholder: 1));
+            grants = grants.Add(Grant(app, output, KeyOperations.Set, placeholder: 1));
         }
 
         var hasOwnConcurrency = stage.Limits.Concurrency != FunctionLimits.ConcurrencyDefault;
@@ -95,9 +90,9 @@ internal sealed class SplitExpansion(int processors) : IDeploymentRule
             History = HistoryMode.Off,
             Kvs =
             [
-                Intermediate,
-                Grant(SplitKeys.RecordsOf(first.Name), Everything, placeholder: 0),
-                Grant(leases, Everything, placeholder: 0),
+                IntermediateOf(app),
+                Grant(app, SplitKeys.RecordsOf(first.Name), Everything, placeholder: 0),
+                Grant(app, leases, Everything, placeholder: 0),
             ],
             Triggers = [new(KeyTriggerKind.Delete, leases)],
             Sends = [.. watched, new(app.Name, name)],
@@ -126,18 +121,37 @@ internal sealed class SplitExpansion(int processors) : IDeploymentRule
         };
     }
 
+    private static KeyPatternGrant IntermediateOf(AppManifest app) =>
+        Grant(app, SplitKeys.Intermediate, Everything, placeholder: 0);
+
+    // The keys of a tenant are private, and all in the tenant's partition.
     private static KeyPatternGrant Grant(
+        AppManifest app,
         KeyPattern pattern,
         KeyOperations operations,
         int placeholder
-    ) => new(pattern, operations) { PartitionPlaceholder = placeholder };
+    ) => new(pattern, operations) { PartitionPlaceholder = app.HasTenants ? null : placeholder };
 
     private static IEnumerable<string> FindUnsupported(AppManifest app)
     {
-        if (app.HasTenants)
+        var classes = KeyClasses.Of(app);
+        foreach (var stage in app.Functions.Where(function => function.IsStage))
         {
-            yield return "An app with tenants keeps all data of a tenant in one partition, so it cannot use "
-                + "'split' or 'gather'. Move these functions to an app without tenants.";
+            if (stage.Tenants == TenantMode.Across)
+            {
+                yield return $"'{stage.Name}' runs across tenants, but each run belongs to one tenant. "
+                    + "Remove [AcrossTenants] or 'tenants'.";
+            }
+
+            if (
+                classes is not null
+                && stage.Gather?.Output is { } output
+                && classes.Of(output) != KeyClass.Private
+            )
+            {
+                yield return $"The output '{output}' of '{stage.Name}' overlaps keys that are shared or "
+                    + "name their tenant; expected private keys of each tenant. Change one of the patterns.";
+            }
         }
 
         if (app.Confinement is not null)
@@ -161,7 +175,7 @@ internal sealed class SplitExpansion(int processors) : IDeploymentRule
     private static IEnumerable<string> FindRivalRules(AppManifest app) =>
         from function in app.Functions
         let output = function.Gather?.Output
-        where output is not null
+        where output is not null && !app.HasTenants
         from rule in KeyPartitioner.RulesOf(app)
         where rule.ConflictsWith(new(output, 1))
         select $"The output '{output}' of '{function.Name}' is partitioned by its share, but "
