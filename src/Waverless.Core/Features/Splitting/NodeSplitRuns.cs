@@ -230,6 +230,7 @@ internal sealed class NodeSplitRuns(
                 return denied;
             }
 
+            UploadResponse.CheckWait(found, query["wait"]);
             var store = StoreOf(found.App, found.Manifest, tenant.Key);
             var splitter = new Splitter(store, options);
             var started = await splitter.SplitUploadAsync(

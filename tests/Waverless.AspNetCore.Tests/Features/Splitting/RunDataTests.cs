@@ -17,12 +17,10 @@ public sealed class RunDataTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Theory]
-    [InlineData(null)]
-    [InlineData("all_{run}_{share}")]
-    public async Task The_uploader_and_an_operator_get_the_result_with_whole_lines(string? output)
+    [Fact]
+    public async Task The_uploader_and_an_operator_get_the_result_with_whole_lines()
     {
-        await using var node = await StartAsync(output);
+        await using var node = await StartAsync();
 
         using var response = await UploadAsync(node, "&wait=result", string.Join('\n', Lines));
         var uploaded = await response.Content.ReadAsStringAsync(Ct);
@@ -30,6 +28,20 @@ public sealed class RunDataTests
         Assert.Equal(Lines, uploaded.Split('\n').Order(StringComparer.Ordinal));
         Assert.True(response.Headers.CacheControl!.NoStore);
         Assert.Equal(uploaded, await node.Client.GetStringAsync($"{Run}/result", Ct));
+    }
+
+    [Fact]
+    public async Task Only_an_operator_gets_a_result_that_is_stored_in_output_keys()
+    {
+        await using var node = await StartAsync("all_{run}_{share}");
+
+        using var refused = await UploadAsync(node, "&wait=result", "one\n");
+        using var response = await UploadAsync(node, "&wait=cascade", string.Join('\n', Lines));
+
+        Assert.Equal(HttpStatusCode.BadRequest, refused.StatusCode);
+        Assert.Contains("output keys of", await refused.Content.ReadAsStringAsync(Ct));
+        var result = await node.Client.GetStringAsync($"{Run}/result", Ct);
+        Assert.Equal(Lines, result.Split('\n').Order(StringComparer.Ordinal));
     }
 
     [Fact]

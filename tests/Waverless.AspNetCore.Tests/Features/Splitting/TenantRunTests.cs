@@ -27,17 +27,20 @@ public sealed class TenantRunTests
     {
         await using var node = await WebNode.StartAsync(waverless => Declare(waverless, output));
 
-        var results = await Task.WhenAll(
-            UploadAsync(node, "ann", "a\nb\n"),
-            UploadAsync(node, "bob", "c\n")
+        await Task.WhenAll(
+            UploadAsync(node, "ann", "a\nb\n", wait: "cascade"),
+            UploadAsync(node, "bob", "c\n", wait: "cascade")
         );
 
-        Assert.Equal(["a ann ann", "b ann ann"], LinesOf(results[0]));
-        Assert.Equal(["c bob bob"], LinesOf(results[1]));
         var runs = node.Services.GetRequiredService<ISplitRuns>();
         await Assert.ThrowsAsync<InvocationRefusedException>(async () =>
             await runs.GetAsync("app/map", "day", Ct)
         );
+        using (TenantScope.Begin("ann"))
+        {
+            Assert.Equal(["a ann ann", "b ann ann"], await ReadResultAsync(runs, "day"));
+        }
+
         using (TenantScope.Begin("bob"))
         {
             Assert.Equal(
@@ -209,9 +212,9 @@ public sealed class TenantRunTests
         return LinesOf(await reader.ReadToEndAsync(Ct));
     }
 
-    private static async Task<string> UploadAsync(WebNode node, string tenant, string text)
+    private static async Task<string> UploadAsync(WebNode node, string tenant, string text, string wait = "result")
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, "/app/map?run=day&wait=result")
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"/app/map?run=day&wait={wait}")
         {
             Content = new StringContent(text),
             Headers = { { "X-Tenant", tenant } },

@@ -137,6 +137,21 @@ public sealed class PairTests
         Assert.Equal(["r\t3", "r\t7"], lines);
     }
 
+    [FullRunFact]
+    public async Task A_key_whose_values_exceed_the_body_limit_is_gathered()
+    {
+        var value = new string('x', 1_000);
+        await using var host = await StartAsync(
+            (string part) => Enumerable.Repeat(("hot", value), 10_000),
+            (IEnumerable<IGrouping<string, string>> groups) =>
+                groups.Select(group => (group.Count(), group.Sum(one => one.Length)))
+        );
+
+        var (_, lines) = await RunAsync(host, "a/map", "12345678\n12345678\n");
+
+        Assert.Equal(["20000\t20000000"], lines);
+    }
+
     [Fact]
     public async Task A_dictionary_in_the_order_of_hashes_is_sorted()
     {

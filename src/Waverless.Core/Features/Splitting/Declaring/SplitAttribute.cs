@@ -28,7 +28,8 @@ namespace Waverless.Splitting;
 /// applies to the upload, whereas middleware runs for the parts. The status is 202 while the run continues,
 /// 200 after a success, 409 after a cancellation and 500 after a failure. Each file of a multipart form is a
 /// source with the name of its field. An upload cannot have an idempotency key or endpoint filters. With
-/// <c>wait=result</c>, the response after a success is the result of the upload's own run.
+/// <c>wait=result</c>, the response after a success is the result of the upload's own run. That request is
+/// refused if the last function declares an output.
 /// </para>
 /// <para>
 /// A part is the payload of a message, whose fairness key is the name of the run unless the upload has one.

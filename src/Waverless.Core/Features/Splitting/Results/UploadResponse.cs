@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Waverless.Apps;
 using Waverless.Invocations;
 
 namespace Waverless.Splitting;
@@ -8,6 +9,21 @@ internal static class UploadResponse
 {
     /// <summary>The value of the query parameter <c>wait</c> that asks for the result.</summary>
     public const string Result = "result";
+
+    /// <summary>Refuses the request for a result that is stored in keys, which are not public.</summary>
+    /// <exception cref="InvocationRefusedException">The last function has an output.</exception>
+    public static void CheckWait(DeployedFunction function, string? wait)
+    {
+        var last = StageRules.ChainOf(function.App.Manifest, function.Manifest).Last();
+        if (wait == Result && last.Gather?.Output is not null)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.BadPayload,
+                $"The result goes to the output keys of '{last.Name}', and not to the uploader. Use "
+                    + "'wait=cascade', or declare no output."
+            );
+        }
+    }
 
     /// <exception cref="InvocationRefusedException">Another run has taken the name.</exception>
     public static async ValueTask<InvocationResult> CreateAsync(

@@ -45,7 +45,7 @@ public sealed record ObjectEntry(string Name, long Length, string Version);
 
 /// <summary>A range of an object. The caller disposes the stream.</summary>
 /// <param name="Entry">The object.</param>
-/// <param name="Stream">The stored bytes of the range. A failed read throws <see cref="IOException"/>.</param>
+/// <param name="Stream">The stored bytes. A failed read throws <see cref="IOException"/>.</param>
 public sealed record ObjectContent(ObjectEntry Entry, Stream Stream)
 {
     /// <summary>The object's <c>Content-Type</c>. Null if it has none.</summary>
