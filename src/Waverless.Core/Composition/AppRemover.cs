@@ -232,6 +232,16 @@ internal sealed class AppRemover(
         served.RemoveAll(number => !IsServed(number));
         foreach (var partition in served.Select(store.IdOf).Where(stored.Contains).ToList())
         {
+            // A large message in the outbox needs its blob until the delivery.
+            if (
+                await store.HasAsync(partition.Number, KeyArea.System, PayloadKeys.Prefix)
+                && await IsSendingAsync(partition)
+            )
+            {
+                served.Remove(partition.Number);
+                continue;
+            }
+
             var eraser = new PartitionEraser(
                 store,
                 partition.Number,

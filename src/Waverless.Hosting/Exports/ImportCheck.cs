@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Entities.Keys;
@@ -347,17 +348,30 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
 
     private ValueTask CheckWorkWithPayloadAsync(ImportLine line)
     {
-        var payloadBytes = file.ReadChunks(ImportLine.PayloadType).Sum(chunk => (long)chunk.Length);
-        return options.DataOnly ? default : CheckWorkAsync(line, payloadBytes);
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var bytes = 0L;
+        foreach (var chunk in file.ReadChunks(ImportLine.PayloadType))
+        {
+            hash.AppendData(chunk);
+            bytes += chunk.Length;
+        }
+
+        return options.DataOnly ? default : CheckWorkAsync(line, bytes, hash.GetHashAndReset());
     }
 
-    private void CheckPayload(ImportLine line, EventRecord? record, long bytes)
+    private void CheckPayload(ImportLine line, EventRecord? record, long bytes, byte[] hash)
     {
         if (bytes != (record?.ObjectBytes ?? 0))
         {
             throw line.Error(
                 $"The chunks after the work have {bytes} bytes; expected {record?.ObjectBytes ?? 0}."
             );
+        }
+
+        // The key names a system record, which an edited file must not choose.
+        if (record?.Stored is { } stored && !IsKeyOfContent(stored.Key, hash))
+        {
+            throw line.Error("The chunks after the work are not the payload that the work names.");
         }
 
         if (
@@ -376,7 +390,14 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
         }
     }
 
-    private async ValueTask CheckWorkAsync(ImportLine line, long payloadBytes)
+    private bool IsKeyOfContent(string key, byte[] hash)
+    {
+        var tenant = PayloadKeys.TenantOf(key);
+        var isInScope = tenant is "" || store.Scope.Tenant is null || store.Scope.Tenant == tenant;
+        return isInScope && key == PayloadKeys.Of(hash, tenant);
+    }
+
+    private async ValueTask CheckWorkAsync(ImportLine line, long payloadBytes, byte[] payloadHash)
     {
         if (line.Text("missing") is { } reason)
         {
@@ -393,7 +414,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
                 throw Foreign(line.Number);
             }
 
-            CheckPayload(line, item.Event, payloadBytes);
+            CheckPayload(line, item.Event, payloadBytes, payloadHash);
             await _quotas.AddAsync(line, item);
             Ids.Add(line, item);
             Pauses.Add(item);

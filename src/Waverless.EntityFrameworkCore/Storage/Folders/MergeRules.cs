@@ -24,7 +24,7 @@ namespace Waverless.EntityFrameworkCore.Storage;
 /// </remarks>
 internal sealed class MergeRules(long nowMs)
 {
-    /// <summary>Records about the state of a node, or about a timer that exists once.</summary>
+    /// <summary>Records about the state of a node, or about a timer or a payload that exists once.</summary>
     private static readonly string[] Interchangeable =
     [
         "clock-ahead",
@@ -38,6 +38,8 @@ internal sealed class MergeRules(long nowMs)
         "timer/e/",
         "workflow-started/",
         Locks.LockRecord.PrefixText,
+        ObjectKeys.Prefix,
+        PayloadKeys.Prefix,
         PredecessorWaits.SignalPrefix,
         SearchIndex.Mark,
         StoreRecords.Delivered,

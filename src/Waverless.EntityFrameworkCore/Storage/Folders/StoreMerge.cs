@@ -277,7 +277,7 @@ internal sealed class StoreMerge
                 return first.Value!.Value.Span.SequenceCompareTo(second.Value!.Value.Span) <= 0
                     ? first
                     : second;
-            case KeySpace.Deadlines or KeySpace.ChangeLogFloor:
+            case KeySpace.Deadlines or KeySpace.ChangeLogFloor or KeySpace.Objects:
                 return first;
             default:
                 return null;

@@ -52,6 +52,35 @@ public sealed class LostOutputTests
     }
 
     [Fact]
+    public void A_function_with_an_output_in_the_middle_of_a_chain_does_not_run_again()
+    {
+        var sim = new ClusterSim();
+        var scratch = FaultyScratch.AddTo(sim);
+        var app = new WatchedCount { HasChain = true };
+        var output = KeyPattern.Parse("middle_{}_{}");
+        app.Declare(sim.App("words"), shares: 40)
+            .With("middle", one => one with { Gather = one.Gather! with { Output = output } });
+        var calls = new List<string>();
+        app.Before = call =>
+        {
+            if (call.Invocation.Function.Name == "reduce" && !calls.Contains("reduce"))
+            {
+                scratch.ForEach(files => files.DeleteAll());
+            }
+
+            calls.Add(call.Invocation.Function.Name);
+            return Task.CompletedTask;
+        };
+        sim.Run(async () =>
+        {
+            var run = await RunAsync(sim);
+
+            await app.AssertExactAsync(sim.Nodes[1], run, _text);
+            Assert.Equal(3, calls.Count(name => name == "middle"));
+        });
+    }
+
+    [Fact]
     public void Other_lines_are_accepted_before_any_commit_and_a_running_share_starts_again()
     {
         var sim = new ClusterSim();

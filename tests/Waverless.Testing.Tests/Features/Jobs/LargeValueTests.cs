@@ -131,6 +131,14 @@ public sealed class LargeValueTests
         await tenants.ExportAsync("acme", export);
         await tenants.EraseAsync("acme");
         Assert.Equal(0, await UsageAsync(host));
+        var text = System.Text.Encoding.UTF8.GetString(export.ToArray());
+        var start = Convert.ToBase64String(File, 0, 6);
+        var edited = text.Replace($"\"{start}", "\"AAAAAAAA", StringComparison.Ordinal);
+        using var forged = new MemoryStream(System.Text.Encoding.UTF8.GetBytes(edited));
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(async () =>
+            await tenants.ImportAsync("acme", forged, new ImportOptions())
+        );
+        Assert.Contains("not the payload", refusal.Message, StringComparison.Ordinal);
         export.Position = 0;
         await tenants.ImportAsync("acme", export, new ImportOptions());
 

@@ -73,7 +73,7 @@ internal sealed class InputStores(
         ObjectContent? content;
         try
         {
-            content = await bucket.OpenReadAsync(stored.Key, start, count, ct);
+            content = await OpenRangeAsync(bucket, stored, start, count, ct);
         }
         catch (Exception failure) when (start > 0 && failure is not OperationCanceledException)
         {
@@ -100,13 +100,35 @@ internal sealed class InputStores(
         return SourceOf(stored, content.Stream, content.ContentType, content.ContentEncoding);
     }
 
+    private static async ValueTask<ObjectContent?> OpenRangeAsync(
+        IObjectStore bucket,
+        StoredSource stored,
+        long start,
+        long count,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            return await bucket.OpenReadAsync(stored.Key, start, count, ct);
+        }
+        catch (StorageException failure) when (failure.Error == StorageError.Failed)
+        {
+            // A failure of the node's own store would postpone the event without an end.
+            throw new InvocationRefusedException(
+                InvocationStatus.BadPayload,
+                $"The input '{stored.Name ?? stored.Key}' cannot be read: {failure.Message}"
+            );
+        }
+    }
+
     private static async ValueTask<bool> HasVersionAsync(
         IObjectStore bucket,
         StoredSource stored,
         CancellationToken ct
     )
     {
-        var content = await bucket.OpenReadAsync(stored.Key, 0, 1, ct);
+        var content = await OpenRangeAsync(bucket, stored, 0, 1, ct);
         await using var unread = content?.Stream;
         return content?.Entry.Version == stored.Version;
     }

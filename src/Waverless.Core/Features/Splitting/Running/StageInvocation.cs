@@ -257,7 +257,8 @@ internal sealed class StageInvocation(
 
     private async ValueTask CommitResponseAsync()
     {
-        var kept = KeptOutput.IsNeeded(host.Run) ? _file.File : null;
+        // A recomputation could give the next function other lines than the output key has.
+        var kept = task.Output is not null || KeptOutput.IsNeeded(host.Run) ? _file.File : null;
         if (kept is not null)
         {
             await _file.KeepAsync(_batch, ct);

@@ -12,10 +12,14 @@ internal sealed class KeptOutput(InvocationHost host, StageTask task, Cancellati
     private const int InlineBytesMax = 8 << 20;
 
     /// <summary>Whether a function that has just run must not, or need not, run a second time.</summary>
-    /// <remarks>SQL is rolled back in a second run, but would meet the rows of the first.</remarks>
+    /// <remarks>
+    /// SQL is rolled back in a second run, but would meet the rows of the first. Without a transaction, the
+    /// services of a .NET function commit past its run.
+    /// </remarks>
     public static bool IsNeeded(InvocationRun run) =>
         run.Function.Manifest is { Split.DurableOutput: true } or { Gather.DurableOutput: true }
         || run.HasLastingEffects
+        || run is { IsAtomic: false, Function.App.Manifest.IsManaged: true }
         || run.Find<ICommitCoordinator>() is not null;
 
     public async ValueTask AddAsync(KvBatch batch, Stream file)

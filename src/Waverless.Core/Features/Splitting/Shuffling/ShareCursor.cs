@@ -36,6 +36,11 @@ internal sealed class ShareCursor : IDisposable
     public StageOutput? Lost => _page.Lost is [var index, ..] ? Outputs[_firstFile + index] : null;
 
     /// <summary>The fetch that must end before <see cref="TryTurnPage"/>. Null if there is none.</summary>
+    [SuppressMessage(
+        "Usage",
+        "VSTHRD114",
+        Justification = "Callers await only a fetch that exists."
+    )]
     public Task<SharePage>? Pending => IsPageRead && _next is { IsCompleted: false } ? _next : null;
 
     private bool IsPageRead => _position == _page.Bytes.Length && _endedFiles == _page.Ends.Count;

@@ -66,7 +66,8 @@ internal sealed class TaskWatch(NodeSplitRuns runs) : IRunInterceptor
     {
         var error =
             $"The run began in version {Short(task.Version!)} of the app, but '{task.Function}' now has "
-            + $"version {Short(found)}. Start the run again, and let runs end before you deploy.";
+            + $"version {Short(found)}. Start the run again, and let runs end before you deploy. "
+            + "Give different builds of one version the same 'Waverless:CodeVersion'.";
         try
         {
             await host.CommitAsync(RunMessage.Failed(task, error).AddTo(new()), ct);

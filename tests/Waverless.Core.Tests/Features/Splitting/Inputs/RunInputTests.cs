@@ -93,6 +93,21 @@ public sealed class RunInputTests
         });
     }
 
+    [Fact]
+    public void An_object_that_the_bucket_refuses_to_read_fails_the_run()
+    {
+        _sim.FindBucket = _ => new UnreadableBucket(_bucket);
+        Declare(new() { Size = 100 });
+        _sim.Run(async () =>
+        {
+            await StartAsync([await StoreAsync("bucket", _text)]);
+            var run = await First.WaitAsync();
+
+            Assert.Equal(SplitRunState.Failed, run.State);
+            Assert.Contains("'object' cannot be read: Denied", run.Error, StringComparison.Ordinal);
+        });
+    }
+
     [Theory]
     [InlineData("key", "in")]
     [InlineData("bucket", "object")]
@@ -340,4 +355,26 @@ public sealed class RunInputTests
         First.On(async () =>
             await First.Node.Splits.StartAsync(WordCount.Map, inputs, name, parameters)
         );
+
+    private sealed class UnreadableBucket(IObjectStore listed) : IObjectStore
+    {
+        public ValueTask WriteAsync(
+            string name,
+            ReadOnlyMemory<byte> content,
+            CancellationToken ct
+        ) => throw new NotSupportedException();
+
+        public ValueTask<ObjectContent?> OpenReadAsync(
+            string name,
+            long offset,
+            long count,
+            CancellationToken ct
+        ) => throw new StorageException(StorageError.Failed, "Denied.");
+
+        public ValueTask DeleteAsync(string name, CancellationToken ct) =>
+            throw new NotSupportedException();
+
+        public IAsyncEnumerable<ObjectEntry> ListAsync(string prefix, CancellationToken ct) =>
+            listed.ListAsync(prefix, ct);
+    }
 }

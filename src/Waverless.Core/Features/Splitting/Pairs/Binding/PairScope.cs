@@ -29,9 +29,24 @@ internal sealed class PairScope : IDisposable
     /// <summary>The format of the input. Null for a share.</summary>
     public PartPlace? Part { get; }
 
+    /// <summary>Refuses lines in a run whose earlier tasks have written the same values as JSON.</summary>
+    public void ThrowIfOfEarlierRelease()
+    {
+        if (_run.Find<StageTask>() is { Format: RunFormat.Values })
+        {
+            throw PairLine.Refuse(
+                $"A release before 2.0.0 began this run, and wrote the results of '{_run.Call.Address}' as "
+                    + "JSON. Start the run again."
+            );
+        }
+    }
+
+    /// <summary>Returns null if the function has ended.</summary>
+    public static PairScope? Find(FunctionContext context) =>
+        (context.Host as InvocationHost)?.Run.Find<PairScope>();
+
     public static PairScope Of(FunctionContext context) =>
-        (context.Host as InvocationHost)?.Run.Find<PairScope>()
-        ?? throw CallGate.Ended(context.Address);
+        Find(context) ?? throw CallGate.Ended(context.Address);
 
     public void Dispose()
     {

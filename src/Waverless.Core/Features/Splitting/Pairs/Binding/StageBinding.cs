@@ -108,6 +108,7 @@ public static class StageBinding
     )
     {
         ArgumentNullException.ThrowIfNull(context);
+        PairScope.Find(context)?.ThrowIfOfEarlierRelease();
         using var response = new LineResponse(context);
         return await response.WriteAsync<string?>(lines, response.Add, response.SendAsync);
     }
@@ -130,6 +131,7 @@ public static class StageBinding
         where TKey : notnull
     {
         ArgumentNullException.ThrowIfNull(context);
+        PairScope.Find(context)?.ThrowIfOfEarlierRelease();
         if (
             ReturnedDictionaries.HasOwnComparer<TKey, TValue>(pairs)
             && StageRules.ReceiverOf(context.Call.App!.Manifest.Functions, context.Address.Function)
