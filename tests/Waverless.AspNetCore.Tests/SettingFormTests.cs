@@ -43,7 +43,9 @@ public sealed class SettingFormTests : IDisposable
         var (prefix, _, read) = Classes.First(one =>
             key.StartsWith(one.Prefix, StringComparison.Ordinal)
         );
-        foreach (var text in (string[])["1m", "60.0s", "00:01:00"])
+        var minutes = key == nameof(WaverlessOptions.ObjectRetention) ? 60 : 1;
+        var duration = TimeSpan.FromMinutes(minutes);
+        foreach (var text in (string[])[$"{minutes}m", $"{minutes * 60}.0s", $"{duration}"])
         {
             Assert.Empty(_log.Entries);
             using var host = Build($"{key}={text}", waverless => waverless.AddScripts(_ => { }));
@@ -54,7 +56,7 @@ public sealed class SettingFormTests : IDisposable
                     read(host.Services),
                     (one, name) => one.GetType().GetProperty(name)!.GetValue(one)!
                 );
-            Assert.Equal(TimeSpan.FromMinutes(1), value);
+            Assert.Equal(duration, value);
         }
 
         using var ambiguous = Build($"{key}=00:01", waverless => waverless.AddScripts(_ => { }));

@@ -38,7 +38,7 @@ public sealed class ObjectFolderTests : IDisposable
 
         var after = await maintenance.GetStatisticsAsync();
         Assert.Equal(3, Files.Length);
-        Assert.Equal(revision.Number + 4, (await node.Store("app").GetRevisionAsync()).Number);
+        Assert.Equal(revision.Number + 5, (await node.Store("app").GetRevisionAsync()).Number);
         var written =
             Files.Sum(file => new FileInfo(file).Length) + after.LogBytes - before.LogBytes;
         Assert.InRange(written, Bytes, Bytes * 1.01);

@@ -120,6 +120,13 @@ public sealed class KvBlobWriter : IAsyncDisposable
         }
 
         using var use = _buffer.Use(this);
+        if (!_hasOwner && Length + bytes.Length >= BlobStore.ChunkBytes)
+        {
+            // An erasure of the key finds the upload by its owner record, and a batch can fill slowly.
+            await CommitAsync(NewOwnedCommit(), ct);
+            _hasOwner = true;
+        }
+
         while (!bytes.IsEmpty)
         {
             var count = Math.Min(bytes.Length, BlobStore.ChunkBytes - _buffer.Length);
