@@ -113,7 +113,7 @@ public sealed class GuestNode : IAsyncDisposable
                 "net/sink",
                 async (FunctionContext context) =>
                     $"{await context.ReadTextAsync()} {context.Priority} {context.FairnessKey}".Trim(),
-                f => f.OnMessage()
+                f => f.OnMessage().Body(MessageLimits.PayloadBytesMax)
             )
             .AddFunction("net/closed", () => "", f => f.OnMessage())
             .AddFunction("net/count", () => $"{++count}", f => f.Rpc())
