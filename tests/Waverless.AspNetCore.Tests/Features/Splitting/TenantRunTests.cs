@@ -212,7 +212,12 @@ public sealed class TenantRunTests
         return LinesOf(await reader.ReadToEndAsync(Ct));
     }
 
-    private static async Task<string> UploadAsync(WebNode node, string tenant, string text, string wait = "result")
+    private static async Task<string> UploadAsync(
+        WebNode node,
+        string tenant,
+        string text,
+        string wait = "result"
+    )
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, $"/app/map?run=day&wait={wait}")
         {

@@ -11,7 +11,9 @@ internal static class StreamReads
     )
     {
         var count = 0;
-        while (count < buffer.Length && await stream.ReadAsync(buffer[count..], ct) is > 0 and var read)
+        while (
+            count < buffer.Length && await stream.ReadAsync(buffer[count..], ct) is > 0 and var read
+        )
         {
             count += read;
         }
