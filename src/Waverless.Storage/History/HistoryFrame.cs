@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Waverless.Storage.Native;
+using Waverless.Binary;
 
 namespace Waverless.Storage.History;
 

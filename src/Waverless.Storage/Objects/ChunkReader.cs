@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using Waverless.Binary;
 using Waverless.Kv;
-using Waverless.Storage.Native;
 
 namespace Waverless.Storage.Objects;
 

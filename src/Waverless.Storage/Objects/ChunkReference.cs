@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
+using Waverless.Binary;
 using Waverless.Kv;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Keyspaces;
-using Waverless.Storage.Native;
 
 namespace Waverless.Storage.Objects;
 

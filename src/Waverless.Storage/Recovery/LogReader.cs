@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using Waverless.Storage.Native;
+using Waverless.Binary;
 
 namespace Waverless.Storage.Recovery;
 

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Waverless.Binary;
@@ -8,6 +9,7 @@ internal static class Crc32C
 {
     /// <param name="bytes">The bytes.</param>
     /// <param name="previous">The checksum of the preceding bytes, or any other seed.</param>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static uint Of(ReadOnlySpan<byte> bytes, uint previous = 0)
     {
         var checksum = ~previous;
