@@ -148,7 +148,8 @@ internal sealed class ArrivingBody : IDisposable
         }
 
         _borrowed = read.Buffer.End;
-        var (bytes, bytesMax) = (ReceivedBytes + read.Buffer.Length, _guest.Call.StreamBytesMax);
+        var bytes = ReceivedBytes + read.Buffer.Length;
+        var bytesMax = _guest.Call.StreamBytesMax;
         if (bytes > bytesMax)
         {
             Release();

@@ -68,7 +68,8 @@ internal sealed class GuestInput : IGuestState
             );
             if (payload.Reader is { } reader)
             {
-                (input._body, input.Length) = (new(guest, reader), guest.Call.StreamBytes);
+                input._body = new(guest, reader);
+                input.Length = guest.Call.StreamBytes;
             }
         }
 
